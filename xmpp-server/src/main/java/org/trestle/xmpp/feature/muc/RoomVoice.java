@@ -1,7 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
 import io.netty.channel.EventLoop;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -18,7 +17,6 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.feature.muc.RoomEvent.Went;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
@@ -69,6 +67,7 @@ final class RoomVoice {
     }
 
     private final RoomBook book;
+    private final RoomHistory history;
     private final Endpoints endpoints;
     private final RouteHooks hooks;
     private final RoomPace pace;
@@ -81,6 +80,7 @@ final class RoomVoice {
 
     RoomVoice(RoomBook book, Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
         this.book = book;
+        this.history = new RoomHistory(book);
         this.endpoints = endpoints;
         this.hooks = hooks;
         this.pace = pace;
@@ -138,26 +138,14 @@ final class RoomVoice {
             refused(live, said);
             return;
         }
-        Payload content = content(live, said, version);
-        Jid from = who == null ? live.address() : live.of(who.nick());
+        Message message = RoomHistory.message(live, said, version);
         RoomRules rules = book.rules(live);
         all(
                 live,
                 to -> who == null || to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
-                        ? new Message(
-                                Message.Type.GROUPCHAT, to.jid(), from, empty(said.id()), empty(said.lang()), content)
+                        ? message.withTo(to.jid())
                         : null,
                 When.SOON);
-    }
-
-    private static Payload content(LiveRoom live, Said said, long version) {
-        Element id = Element.of("stanza-id", Muc.STANZA_ID)
-                .attribute("by", live.address().toString())
-                .attribute("id", Long.toString(version, Character.MAX_RADIX))
-                .build();
-        return said.occupant().isEmpty()
-                ? Muc.with(said.content(), id)
-                : Muc.with(said.content(), id, Muc.occupantId(said.occupant()));
     }
 
     /** It had lost its place, or its voice, before its turn came. */
@@ -198,7 +186,7 @@ final class RoomVoice {
             }
             all.addAll(rules.greeting(live.address(), who));
             all.add(required(line.to(who)));
-            all.addAll(history(live, who, came.history()));
+            all.addAll(history.since(live, who, came.history()));
             all.add(subject(live, room, who));
             tell(who, all, when);
         }
@@ -213,33 +201,6 @@ final class RoomVoice {
             throw new IllegalStateException("presence is for everybody");
         }
         return stanza;
-    }
-
-    private List<Stanza> history(LiveRoom live, Occupant to, HistoryRequest wanted) {
-        List<Stanza> last = new ArrayList<>();
-        List<Row> rows = book.history(live);
-        int chars = 0;
-        for (int i = rows.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
-            if (RoomEvent.decode(rows.get(i).value()).get(0) instanceof Said said) {
-                chars += said.content().length;
-                if (said.at() < wanted.since() || chars > wanted.chars()) {
-                    break;
-                }
-                Jid from = said.nick().isEmpty() ? live.address() : live.of(said.nick());
-                Payload content = Muc.with(
-                        content(live, said, rows.get(i).version()).bytes(),
-                        Element.of("delay", Muc.DELAY)
-                                .attribute("from", live.address().toString())
-                                .attribute(
-                                        "stamp", Instant.ofEpochMilli(said.at()).toString())
-                                .build());
-                last.add(
-                        0,
-                        new Message(
-                                Message.Type.GROUPCHAT, to.jid(), from, empty(said.id()), empty(said.lang()), content));
-            }
-        }
-        return last;
     }
 
     /** Always the last thing that a newcomer gets (XEP-0045 7.2.15). */
