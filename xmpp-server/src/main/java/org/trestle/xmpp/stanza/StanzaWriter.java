@@ -6,41 +6,51 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
-import org.trestle.xmpp.xml.XmlWriter;
+import org.trestle.xmpp.xml.XmlBytes;
 
 /** Stanza to wire: a start tag of the addressing attributes, then the payload byte by byte. */
 final class StanzaWriter {
     private static final byte[] DECLARATION = ascii(" xmlns='" + Namespaces.CLIENT + "'");
-    private static final byte[] TO = ascii("to");
-    private static final byte[] FROM = ascii("from");
-    private static final byte[] ID = ascii("id");
-    private static final byte[] TYPE = ascii("type");
-    private static final byte[] LANG = ascii("xml:lang");
-    private static final byte[] MESSAGE = ascii("message");
-    private static final byte[] PRESENCE = ascii("presence");
-    private static final byte[] IQ = ascii("iq");
+    private static final byte[] TO = ascii(" to=");
+    private static final byte[] FROM = ascii(" from=");
+    private static final byte[] ID = ascii(" id=");
+    private static final byte[] TYPE = ascii(" type=");
+    private static final byte[] LANG = ascii(" xml:lang=");
+    private static final byte[] EMPTY = ascii("/>");
+    private static final byte[] OPEN = ascii(">");
+    private static final Tags MESSAGE = new Tags("message");
+    private static final Tags PRESENCE = new Tags("presence");
+    private static final Tags IQ = new Tags("iq");
+
+    private record Tags(byte[] start, byte[] end) {
+        Tags(String name) {
+            this(ascii("<" + name), ascii("</" + name + ">"));
+        }
+    }
 
     private StanzaWriter() {}
 
     static void write(Stanza stanza, ByteBuf out, boolean alone) {
-        byte[] name = stanza instanceof Message ? MESSAGE : stanza instanceof Presence ? PRESENCE : IQ;
+        Tags tags = stanza instanceof Message ? MESSAGE : stanza instanceof Presence ? PRESENCE : IQ;
         byte[] payload = stanza.payload();
-        out.ensureWritable(payload.length + 160);
-        out.writeByte('<').writeBytes(name);
+        XmlBytes xml = XmlBytes.begin();
+        xml.raw(out, tags.start);
         if (alone) {
-            out.writeBytes(DECLARATION);
+            xml.raw(out, DECLARATION);
         }
-        attribute(out, FROM, stanza.from());
-        attribute(out, TO, stanza.to());
-        attribute(out, ID, id(stanza));
-        attribute(out, TYPE, stanza.typeText());
-        attribute(out, LANG, stanza.lang());
+        attribute(xml, out, FROM, text(stanza.from()));
+        attribute(xml, out, TO, text(stanza.to()));
+        attribute(xml, out, ID, id(stanza));
+        attribute(xml, out, TYPE, stanza.typeText());
+        attribute(xml, out, LANG, stanza.lang());
         if (payload.length == 0) {
-            out.writeByte('/').writeByte('>');
+            xml.raw(out, EMPTY);
         } else {
-            out.writeByte('>').writeBytes(payload);
-            out.writeByte('<').writeByte('/').writeBytes(name).writeByte('>');
+            xml.raw(out, OPEN);
+            xml.raw(out, payload);
+            xml.raw(out, tags.end);
         }
+        xml.flush(out);
     }
 
     static Element element(Stanza stanza) {
@@ -65,9 +75,10 @@ final class StanzaWriter {
         return id == null || id.isEmpty() ? null : id;
     }
 
-    private static void attribute(ByteBuf out, byte[] name, @Nullable Object value) {
+    private static void attribute(XmlBytes xml, ByteBuf out, byte[] name, @Nullable String value) {
         if (value != null) {
-            XmlWriter.attribute(out, name, value.toString());
+            xml.raw(out, name);
+            xml.quoted(out, value);
         }
     }
 

@@ -1,7 +1,5 @@
 package org.trestle.xmpp.xml;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -84,7 +82,7 @@ public final class XmlWriter {
         out.append('\'');
     }
 
-    private static void escape(StringBuilder out, String value, boolean attribute) {
+    static void escape(StringBuilder out, String value, boolean attribute) {
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);
             String escaped = escaped(c, attribute);
@@ -96,7 +94,7 @@ public final class XmlWriter {
         }
     }
 
-    private static @Nullable String escaped(char c, boolean attribute) {
+    static @Nullable String escaped(char c, boolean attribute) {
         return switch (c) {
             case '<' -> "&lt;";
             case '>' -> "&gt;";
@@ -107,28 +105,5 @@ public final class XmlWriter {
             case '\t' -> attribute ? "&#9;" : null;
             default -> null;
         };
-    }
-
-    /** Appends one attribute with a blank before it: the hot path, which makes no objects when nothing needs escaping. */
-    public static void attribute(ByteBuf out, byte[] name, String value) {
-        out.writeByte(' ').writeBytes(name).writeByte('=').writeByte('\'');
-        if (isPlain(value)) {
-            ByteBufUtil.writeUtf8(out, value);
-        } else {
-            StringBuilder escaped = new StringBuilder(value.length() + 16);
-            escape(escaped, value, true);
-            ByteBufUtil.writeUtf8(out, escaped);
-        }
-        out.writeByte('\'');
-    }
-
-    private static boolean isPlain(String value) {
-        for (int i = 0; i < value.length(); i++) {
-            char c = value.charAt(i);
-            if (c <= '>' && escaped(c, true) != null) {
-                return false;
-            }
-        }
-        return true;
     }
 }
