@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tasks of event loops that cost less together: what is said goes into one entry of the log, and to each reader with one system call.
- * One queue for each loop, in the order in which they came. What comes after a pause does not wait.
+ * One queue for each loop, in the order in which they came. What comes after a pause does not wait, nor does what is enough
+ * for a turn.
  */
 final class RoomPace {
     private static final Logger LOG = LoggerFactory.getLogger(RoomPace.class);
@@ -24,6 +26,9 @@ final class RoomPace {
 
     /** When hundreds enter at once, others on their loop have their turn in between, and other nodes hear of this one. */
     private static final long SLICE = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** So many share what a turn costs: to wait for more would save little, and slow down who waits for his own words. */
+    static final int ENOUGH = 8;
 
     private final LongSupplier nanos;
     private final Consumer<Runnable> together;
@@ -37,11 +42,13 @@ final class RoomPace {
 
     /** Behind all that was added for this loop before, when its turn comes: somebody has to plan it. */
     void add(EventLoop loop, Runnable task) {
-        turn(loop).waiting.add(task);
+        Turn turn = turn(loop);
+        turn.waiting.add(task);
+        turn.added.incrementAndGet();
     }
 
     /**
-     * Gives the loop a turn: now, unless it has just had one.
+     * Gives the loop a turn: now, unless it has just had one and little waits.
      *
      * @param period milliseconds from one turn to the next
      */
@@ -60,11 +67,7 @@ final class RoomPace {
     void now(EventLoop loop, Runnable task) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
-        try {
-            loop.execute(turn);
-        } catch (RejectedExecutionException stopped) {
-            // The node is ending, and so are these streams.
-        }
+        turn.after(0, turn);
     }
 
     /** Does all that waits for this loop, on which it is called. */
@@ -82,6 +85,7 @@ final class RoomPace {
     private final class Turn implements Runnable {
         private final EventLoop loop;
         private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+        private final AtomicInteger added = new AtomicInteger();
         private final AtomicBoolean planned = new AtomicBoolean();
         private final AtomicBoolean plannedWithin = new AtomicBoolean();
         private volatile long last = nanos.getAsLong() - LONG_AGO;
@@ -91,39 +95,43 @@ final class RoomPace {
         }
 
         void plan(long period) {
-            if (planned.compareAndSet(false, true)) {
-                long pause = last + period - nanos.getAsLong();
-                try {
-                    if (pause > 0) {
-                        loop.schedule(this::planned, pause, TimeUnit.NANOSECONDS);
-                    } else {
-                        loop.execute(this::planned);
-                    }
-                } catch (RejectedExecutionException stopped) {
-                    // The node is ending, and so are these streams.
-                }
+            if (added.get() >= ENOUGH) {
+                added.set(0);
+                after(0, this::begin);
+            } else if (planned.compareAndSet(false, true)) {
+                after(last + period - nanos.getAsLong(), this::planned);
             }
         }
 
         void planWithin(int millis) {
             if (plannedWithin.compareAndSet(false, true)) {
-                try {
-                    loop.schedule(
-                            () -> {
-                                plannedWithin.set(false);
-                                run();
-                            },
-                            millis,
-                            TimeUnit.MILLISECONDS);
-                } catch (RejectedExecutionException stopped) {
-                    // The node is ending, and so are these streams.
+                after(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
+                    plannedWithin.set(false);
+                    run();
+                });
+            }
+        }
+
+        private void after(long pause, Runnable task) {
+            try {
+                if (pause > 0) {
+                    loop.schedule(task, pause, TimeUnit.NANOSECONDS);
+                } else {
+                    loop.execute(task);
                 }
+            } catch (RejectedExecutionException stopped) {
+                // The node is ending, and so are these streams.
             }
         }
 
         /** Who adds something from now on plans anew. */
         private void planned() {
             planned.set(false);
+            begin();
+        }
+
+        private void begin() {
+            added.set(0);
             last = nanos.getAsLong();
             run();
         }

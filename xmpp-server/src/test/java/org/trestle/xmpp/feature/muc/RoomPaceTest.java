@@ -50,6 +50,20 @@ class RoomPaceTest {
     }
 
     @Test
+    void whatIsEnoughForATurnDoesNotWait() throws Exception {
+        soon("first");
+        assertEquals(1, afterwards().size());
+        for (int i = 1; i < RoomPace.ENOUGH; i++) {
+            soon("more");
+        }
+        assertEquals(1, afterwards().size());
+        soon("enough");
+        assertEquals(1 + RoomPace.ENOUGH, afterwards().size());
+        soon("the next");
+        assertEquals(1 + RoomPace.ENOUGH, afterwards().size());
+    }
+
+    @Test
     void aTurnComesByItselfWhenItIsTime() throws Exception {
         RoomPace real = new RoomPace(System::nanoTime, Runnable::run);
         real.plan(loop, 30);
