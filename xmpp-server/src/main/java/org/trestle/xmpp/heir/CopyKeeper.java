@@ -169,7 +169,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
                 }
             });
         } else if (!before.waiting() && endpoints.get(session) instanceof ClientSession here) {
-            here.onLoop(() -> {
+            endpoints.inLogOrder(here, () -> {
                 SessionCopy copy = here.copy(false);
                 here.giveAway();
                 give(session, copy);

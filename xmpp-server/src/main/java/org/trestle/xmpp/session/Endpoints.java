@@ -30,6 +30,7 @@ public final class Endpoints {
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private volatile Absent absent = NOBODY;
+    private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
 
     /** Tells of each endpoint that has gone, on its loop. Set before the first one is added. */
@@ -66,6 +67,16 @@ public final class Endpoints {
         if (endpoints != null) {
             List.copyOf(endpoints).forEach(task);
         }
+    }
+
+    /** What the log says to endpoints waits in {@code queue} on its way to their loops. */
+    public void logOrder(BiConsumer<EventLoop, Runnable> queue) {
+        logOrder = queue;
+    }
+
+    /** Runs {@code task} on the endpoint's loop, behind what the log has said to it so far. On the thread that applies the log. */
+    public void inLogOrder(Endpoint endpoint, Runnable task) {
+        logOrder.accept(endpoint.loop(), task);
     }
 
     /** Sessions of other nodes with which this one goes on when those die. */

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.RoomPeople.ROOM;
 
+import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -519,5 +520,25 @@ final class HeirsTest {
         bob.chat(alice.jid, "3");
         again.expectMessage("3");
         again.expectNothing();
+    }
+
+    /** In a crowd messages wait for others on their way to the readers: the session must not overtake them. */
+    @Test
+    void whatACrowdHasNotBeenToldYetMovesWithTheSession() throws Exception {
+        EventLoop loop = cluster.loop();
+        Peer carol = Peer.bind(cluster.node(0), loop, BareJid.of("carol@trestle.test"), "c");
+        enter(bob);
+        for (int i = 0; i < 8; i++) {
+            enter(Peer.bind(cluster.node(0), loop, BareJid.of("u" + i + "@trestle.test"), "r"));
+        }
+        enter(carol);
+        String id = enabled(carol);
+        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
+        carol.expectMessage("1");
+        cluster.settle();
+        bob.drained();
+        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+        resumed(carol, 2, id, 1, 0).expectMessage("2");
     }
 }

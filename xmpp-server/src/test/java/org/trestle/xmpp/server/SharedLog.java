@@ -86,6 +86,7 @@ final class SharedLog {
             reply = states.get(node).apply(next + 1, entries.get(next));
             applied.put(node, next + 1);
         }
+        states.get(node).settled();
         return reply;
     }
 

@@ -1,15 +1,15 @@
 package org.trestle.xmpp.feature.muc;
 
-import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.feature.muc.RoomDelivery.Line;
+import org.trestle.xmpp.feature.muc.RoomDelivery.When;
 import org.trestle.xmpp.feature.muc.RoomEvent.Came;
 import org.trestle.xmpp.feature.muc.RoomEvent.Changed;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reason;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /**
  * Tells the occupants that are connected to this node what has happened. On the thread that applies the log, which only puts the
- * stanzas together; they are written on the loops of their streams, one task for each.
+ * stanzas together; {@link RoomDelivery} has them written.
  */
 final class RoomVoice {
     private static final String ITSELF = "";
@@ -39,51 +39,17 @@ final class RoomVoice {
     /** Banned, kicked, no member any more, the service ends, an error (XEP-0045 15.6.2). */
     private static final Set<Integer> EXPELLED = Set.of(301, 307, 321, 322, 332, 333);
 
-    /** What one event becomes for each receiver. */
-    private interface Line {
-        @Nullable
-        Stanza to(Occupant receiver);
-    }
-
-    /** Places between the first words of two events of one entry: what one event says to one of them fits in between. */
-    private static final int SPACE = 1 << 16;
-
-    /** So many readers on one loop make it worth to wait for the next message. */
-    private static final int MANY = 8;
-
-    /** Milliseconds from one time that they are written to until the next: a little less than from one entry of a crowd to the next. */
-    private static final int PERIOD = 15;
-
-    /** In a crowd others come at the same time: all are told of them together. */
-    private static final int CROWD_MILLIS = 20;
-
-    /** When something is written, always behind what happened before. */
-    private enum When {
-        NOW,
-        /** With the next messages, where there are many readers. */
-        SOON,
-        /** With whoever comes next. */
-        WITH_OTHERS
-    }
-
     private final RoomBook book;
     private final RoomHistory history;
     private final Endpoints endpoints;
-    private final RouteHooks hooks;
-    private final RoomPace pace;
-    /** Where the log says what is being told. */
-    private long entry;
-
-    private int place;
-    /** Those whose readers are to be told of what this entry has brought. */
-    private final Set<EventLoop> waiting = new HashSet<>();
+    private final RoomDelivery delivery;
 
     RoomVoice(RoomBook book, Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
         this.book = book;
         this.history = new RoomHistory(book);
         this.endpoints = endpoints;
-        this.hooks = hooks;
-        this.pace = pace;
+        this.delivery = new RoomDelivery(endpoints, hooks, pace);
+        endpoints.logOrder(pace::now);
     }
 
     void tell(LiveRoom live, Row row) {
@@ -95,15 +61,13 @@ final class RoomVoice {
 
     /** All that came with one entry was told: each loop is woken once for it. */
     void settled() {
-        waiting.forEach(loop -> pace.plan(loop, PERIOD));
-        waiting.clear();
+        delivery.settled();
     }
 
     private void happened(LiveRoom live, Row row) {
-        entry = row.version();
-        place = 0;
+        delivery.entry(row.version());
         for (RoomEvent event : RoomEvent.decode(row.value())) {
-            place += SPACE;
+            delivery.nextEvent();
             if (event instanceof Said said) {
                 said(live, said, row.version());
             } else if (event instanceof Came came) {
@@ -111,7 +75,7 @@ final class RoomVoice {
             } else if (event instanceof Changed changed) {
                 Occupant who = live.called(changed.nick());
                 if (who != null) {
-                    all(live, present(live, who, changed.codes(), changed.reason()));
+                    delivery.all(live, present(live, who, changed.codes(), changed.reason()));
                     boolean isHere = endpoints.get(who.session()) != null;
                     book.listeners(each -> each.changed(live.address(), who, isHere));
                 }
@@ -119,7 +83,8 @@ final class RoomVoice {
                 went(live, went);
             } else if (event instanceof Reconfigured now) {
                 Payload content = Payload.of(Muc.user(null, now.codes(), null));
-                all(live, to -> new Message(Message.Type.GROUPCHAT, to.jid(), live.address(), null, null, content));
+                delivery.all(
+                        live, to -> new Message(Message.Type.GROUPCHAT, to.jid(), live.address(), null, null, content));
             }
         }
     }
@@ -140,7 +105,7 @@ final class RoomVoice {
         }
         Message message = RoomHistory.message(live, said, version);
         RoomRules rules = book.rules(live);
-        all(
+        delivery.all(
                 live,
                 to -> who == null || to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
                         ? message.withTo(to.jid())
@@ -156,7 +121,7 @@ final class RoomVoice {
                 .error(new Message(
                         Message.Type.GROUPCHAT, live.address(), null, empty(said.id()), null, Payload.EMPTY));
         if (sender != null && error != null) {
-            pace.now(sender.loop(), () -> sender.deliver(error.withTo(sender.address()), null));
+            endpoints.inLogOrder(sender, () -> sender.deliver(error.withTo(sender.address()), null));
         }
     }
 
@@ -177,7 +142,7 @@ final class RoomVoice {
         RoomRules rules = book.rules(live);
         Line line = present(live, who, came.codes(), Reason.NONE);
         When when = live.isCrowd() ? When.WITH_OTHERS : When.NOW;
-        if (isTold(who)) {
+        if (delivery.isTold(who)) {
             List<Stanza> all = new ArrayList<>();
             for (Occupant other : live.names()) {
                 if (!other.nick().equals(who.nick()) && rules.sees(live.address(), who.jid(), other.jid())) {
@@ -188,10 +153,10 @@ final class RoomVoice {
             all.add(required(line.to(who)));
             all.addAll(history.since(live, who, came.history()));
             all.add(subject(live, room, who));
-            tell(who, all, when);
+            delivery.tell(who, all, when);
         }
         if (who.first()) {
-            all(live, to -> to.nick().equals(who.nick()) ? null : line.to(to), when);
+            delivery.all(live, to -> to.nick().equals(who.nick()) ? null : line.to(to), when);
         }
         book.listeners(each -> each.came(live.address(), who, endpoints.get(who.session()) != null));
     }
@@ -269,11 +234,11 @@ final class RoomVoice {
                 more,
                 Presence.Type.UNAVAILABLE);
         Stanza own = line.to(who);
-        if (isTold(who) && own != null) {
-            tell(who, List.of(own), When.NOW);
+        if (delivery.isTold(who) && own != null) {
+            delivery.tell(who, List.of(own), When.NOW);
         }
         if (!went.still()) {
-            all(live, to -> to.session().equals(who.session()) ? null : line.to(to));
+            delivery.all(live, to -> to.session().equals(who.session()) ? null : line.to(to));
         }
         if (went.codes().contains(307) && !went.reason().actor().isEmpty()) {
             String by = went.reason().actor();
@@ -340,70 +305,5 @@ final class RoomVoice {
             item.child("reason", reason.text());
         }
         return item.build();
-    }
-
-    // How it is written.
-
-    private void all(LiveRoom live, Line line) {
-        all(live, line, When.NOW);
-    }
-
-    private void all(LiveRoom live, Line line, When when) {
-        Map<EventLoop, List<Runnable>> loops = new LinkedHashMap<>();
-        long at = entry;
-        int from = place;
-        for (Occupant each : live.occupants()) {
-            Endpoint here = endpoints.get(each.session());
-            Stanza stanza = here == null && !isTold(each) ? null : line.to(each);
-            if (here != null && stanza != null) {
-                loops.computeIfAbsent(here.loop(), loop -> new ArrayList<>()).add(() -> give(here, stanza, at, from));
-            } else if (stanza != null) {
-                tell(each, List.of(stanza), when);
-            }
-        }
-        loops.forEach((loop, tasks) -> tell(
-                loop, () -> tasks.forEach(Runnable::run), when == When.SOON && tasks.size() < MANY ? When.NOW : when));
-    }
-
-    private void tell(EventLoop loop, Runnable task, When when) {
-        switch (when) {
-            case NOW -> pace.now(loop, task);
-            case SOON -> {
-                pace.add(loop, task);
-                waiting.add(loop);
-            }
-            case WITH_OTHERS -> pace.within(loop, CROWD_MILLIS, task);
-        }
-    }
-
-    /** Whether he is connected to this node, or this node goes on with his session when his own one dies. */
-    private boolean isTold(Occupant who) {
-        return endpoints.get(who.session()) != null || endpoints.absent().keeps(who.session());
-    }
-
-    private void tell(Occupant who, List<Stanza> all, When when) {
-        long at = entry;
-        int from = place;
-        Endpoint here = endpoints.get(who.session());
-        if (here != null) {
-            Runnable task = () -> {
-                for (int i = 0; i < all.size(); i++) {
-                    give(here, all.get(i), at, from + i);
-                }
-            };
-            tell(here.loop(), task, when);
-            return;
-        }
-        for (int i = 0; i < all.size(); i++) {
-            if (hooks.screened(all.get(i), null) == null) {
-                endpoints.absent().tell(who.session(), all.get(i), at, from + i);
-            }
-        }
-    }
-
-    private void give(Endpoint endpoint, Stanza stanza, long at, int from) {
-        if (hooks.screened(stanza, null) == null) {
-            endpoint.tell(stanza, at, from);
-        }
     }
 }
