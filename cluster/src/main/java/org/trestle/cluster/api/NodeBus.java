@@ -51,6 +51,12 @@ public interface NodeBus {
     Verdict sendOrKeep(NodeId node, ByteBuf frame);
 
     /**
+     * Like {@link #sendOrKeep}, brought out and acknowledged at once: then {@code had} runs on the calling event loop. It never does for a
+     * frame that is refused or given back.
+     */
+    Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had);
+
+    /**
      * Keeps a frame (whose reference is taken) with which nothing can be done before this node serves: it is given back then, also
      * when the node is stopped and started in between. False when too much is kept already.
      */

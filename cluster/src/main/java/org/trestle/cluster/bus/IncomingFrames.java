@@ -3,9 +3,11 @@ package org.trestle.cluster.bus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,8 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * What came from one node: each frame is taken once and in its turn, whichever connection brings it, and acknowledged with
- * others in one small message every {@link #PAUSE}, or when much has come. Any thread.
+ * others in one small message every {@link #PAUSE}, or when much has come, or when it is urgent. A little later the sender hears that it
+ * was {@linkplain Tag#PASSED passed on}. Any thread.
  */
 final class IncomingFrames {
     static final Duration PAUSE = Duration.ofMillis(50);
@@ -28,6 +31,7 @@ final class IncomingFrames {
         final AtomicBoolean busy = new AtomicBoolean();
 
         volatile long taken;
+        volatile long passed;
         volatile boolean missing;
         /** Something is to be said although nothing new was taken. */
         volatile boolean asked;
@@ -44,15 +48,21 @@ final class IncomingFrames {
     private final NodeId from;
     private final Timers timers;
     private final Consumer<ByteBuf> answer;
+    private final Consumer<Runnable> onAllHad;
     private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
     private final AtomicBoolean due = new AtomicBoolean();
-    private final AtomicBoolean speaking = new AtomicBoolean();
+    private final AtomicBoolean passing = new AtomicBoolean();
+    private final AtomicInteger speakers = new AtomicInteger();
 
-    /** {@code answer} takes acknowledgements to the sender, and their reference. */
-    IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer) {
+    /**
+     * @param answer takes acknowledgements to the sender, and their reference
+     * @param onAllHad runs its argument when others have had all that this node has sent
+     */
+    IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllHad) {
         this.from = from;
         this.timers = timers;
         this.answer = answer;
+        this.onAllHad = onAllHad;
     }
 
     /** Gives the frame to {@code taker} when it is the next one; false when it came before, or an earlier one is missing. */
@@ -85,11 +95,10 @@ final class IncomingFrames {
         } finally {
             lane.busy.set(false);
         }
-        if (much) {
+        if (much || tag.urgent()) {
             acknowledge();
-        } else {
-            soon();
         }
+        soon();
         return next;
     }
 
@@ -113,22 +122,43 @@ final class IncomingFrames {
             timers.after(PAUSE, () -> {
                 due.set(false);
                 acknowledge();
+                passOn();
             });
         }
     }
 
+    /** Event loops have a pause to deal with what was taken until now; what they have sent by then has to arrive. */
+    private void passOn() {
+        Map<Lane, Long> taken = new HashMap<>();
+        for (Lane lane : lanes.values()) {
+            if (lane.taken > lane.passed) {
+                taken.put(lane, lane.taken);
+            }
+        }
+        if (!taken.isEmpty() && passing.compareAndSet(false, true)) {
+            timers.after(PAUSE, () -> onAllHad.accept(() -> passed(taken)));
+        }
+    }
+
+    private void passed(Map<Lane, Long> taken) {
+        taken.forEach((lane, count) -> {
+            lane.passed = count;
+            lane.asked = true;
+        });
+        passing.set(false);
+        soon();
+    }
+
+    /** One thread at a time, which speaks for those that come meanwhile, too. */
     private void acknowledge() {
-        if (!speaking.compareAndSet(false, true)) {
-            soon();
+        if (speakers.getAndIncrement() > 0) {
             return;
         }
-        try {
+        for (int served = 1; served > 0; served = speakers.addAndGet(-served)) {
             ByteBuf words = words();
             if (words != null) {
                 answer.accept(words);
             }
-        } finally {
-            speaking.set(false);
         }
     }
 
@@ -143,10 +173,14 @@ final class IncomingFrames {
             }
             words = words == null ? ByteBufAllocator.DEFAULT.buffer(4 * Tag.LENGTH) : words;
             boolean missing = lane.missing;
+            boolean asked = lane.asked;
             lane.missing = false;
             lane.asked = false;
             lane.said = taken;
-            Tag.write(words, lane.sender, lane.receiver, entry.getKey(), taken, missing);
+            new Tag(lane.sender, lane.receiver, entry.getKey(), taken, missing).write(words);
+            if (asked) {
+                new Tag(lane.sender, lane.receiver, entry.getKey() | Tag.PASSED, lane.passed, false).write(words);
+            }
         }
         return words;
     }

@@ -22,6 +22,7 @@ final class LoopSender {
     private final TransportBus bus;
     private final EventExecutor loop;
     private final int lane;
+    private final Tag nowhere;
     private final Map<NodeId, Outgoing> links = new HashMap<>();
     /**
      * What was sent in an epoch of either node that is over, and what could not be sent; given back once this node
@@ -41,25 +42,29 @@ final class LoopSender {
         this.bus = bus;
         this.loop = loop;
         this.lane = lane;
+        this.nowhere = new Tag(0, 0, lane, 0, false);
     }
 
     EventExecutor loop() {
         return loop;
     }
 
-    /** Takes the reference of {@code frame}; {@code keep}: it waits when it cannot go now. */
-    Verdict send(NodeId node, ByteBuf frame, boolean keep) {
+    /** Takes the reference of {@code frame}; {@code keep}: it waits when it cannot go now; {@code had} makes it urgent. */
+    Verdict send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable had) {
         long epoch = bus.epoch();
         Outgoing link = link(node, epoch);
         if (link == null) {
-            return keep ? giveBackLater(sent(node, frame, 0, 0, 0)) : refuse(frame);
+            return keep ? giveBackLater(sent(node, frame, nowhere)) : refuse(frame);
         }
         if (!link.fits(frame.readableBytes())) {
             return refuse(frame);
         }
-        Outgoing.Sent sent = sent(node, frame, epoch, link.receiver(), link.next());
+        Outgoing.Sent sent = sent(node, frame, new Tag(epoch, link.receiver(), lane, link.next(), had != null));
         if (!link.send(sent, keep)) {
             return refuse(sent.frame());
+        }
+        if (had != null) {
+            link.onLastHad(had);
         }
         lookLater();
         // What waits for a link is bounded, and soon given back when there is none: nobody else's stanzas wait for it.
@@ -68,7 +73,7 @@ final class LoopSender {
 
     /** Takes the reference of {@code frame}, which goes to nobody: it comes back when this node serves. */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
-        Outgoing.Sent sent = new Outgoing.Sent(node, tagged(frame, 0, 0, 0), at, position);
+        Outgoing.Sent sent = new Outgoing.Sent(node, tagged(frame, nowhere), at, position);
         return giveBackLater(sent) == Verdict.SENT;
     }
 
@@ -82,20 +87,20 @@ final class LoopSender {
         return Verdict.UNREACHABLE;
     }
 
-    private Outgoing.Sent sent(NodeId node, ByteBuf frame, long epoch, long receiver, long number) {
-        return new Outgoing.Sent(node, tagged(frame, epoch, receiver, number), bus.nanos(), bus.position());
+    private Outgoing.Sent sent(NodeId node, ByteBuf frame, Tag tag) {
+        return new Outgoing.Sent(node, tagged(frame, tag), bus.nanos(), bus.position());
     }
 
-    private ByteBuf tagged(ByteBuf frame, long epoch, long receiver, long number) {
+    private static ByteBuf tagged(ByteBuf frame, Tag tag) {
         int length = frame.readableBytes();
-        ByteBuf tag = frame.alloc().buffer(length <= COPIED ? Tag.LENGTH + length : Tag.LENGTH);
-        Tag.write(tag, epoch, receiver, lane, number, false);
+        ByteBuf head = frame.alloc().buffer(length <= COPIED ? Tag.LENGTH + length : Tag.LENGTH);
+        tag.write(head);
         if (length > COPIED) {
-            return Unpooled.wrappedBuffer(tag, frame);
+            return Unpooled.wrappedBuffer(head, frame);
         }
-        tag.writeBytes(frame);
+        head.writeBytes(frame);
         frame.release();
-        return tag;
+        return head;
     }
 
     /** The link to a node in the present epoch of both; null when one of them is not up. */
@@ -138,8 +143,13 @@ final class LoopSender {
     /** The node has had all frames up to {@code count}. */
     void acknowledged(NodeId node, Tag word) {
         Outgoing link = links.get(node);
-        if (link != null && link.sender() == word.sender() && link.receiver() == word.receiver()) {
-            link.acknowledge(word.number(), word.missing());
+        if (link == null || link.sender() != word.sender() || link.receiver() != word.receiver()) {
+            return;
+        }
+        if ((word.lane() & Tag.PASSED) != 0) {
+            link.passed(word.number());
+        } else {
+            link.acknowledge(word.number(), word.urgent());
             seeAwaited();
         }
     }

@@ -24,6 +24,11 @@ final class Outgoing {
     /** Of more than this less is kept: until the look after the next one. */
     private static final int KEPT_BYTES = 1 << 20;
 
+    /** What the other node has not passed on is kept longer, but not for ever: earlier releases never say that they have. */
+    private static final int KEPT_UNPASSED = 30 * KEPT;
+
+    private record Urgent(long number, Runnable had) {}
+
     /**
      * A frame that the other node may have, or not.
      *
@@ -50,7 +55,7 @@ final class Outgoing {
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
      * What the other node has acknowledged is kept for a while: it has to pass it on, to the node that would go on with the receiver's
-     * session, and on a busy machine that takes longer than to acknowledge it.
+     * session, and where these two do not hear each other it never does.
      */
     private Deque<Sent> had = new ArrayDeque<>();
 
@@ -58,6 +63,8 @@ final class Outgoing {
     private int hadLooks;
 
     private Deque<Sent> hadBefore = new ArrayDeque<>();
+    private final Deque<Urgent> urgent = new ArrayDeque<>();
+    private long passed;
     private long acknowledged;
     private long bytes;
     /** How many of those without an acknowledgement were given to the link since it last failed. */
@@ -153,6 +160,19 @@ final class Outgoing {
         if (missing) {
             tellAgain();
         }
+        while (!urgent.isEmpty() && urgent.element().number <= acknowledged) {
+            urgent.remove().had.run();
+        }
+    }
+
+    /** Runs {@code task} when the frame that was sent last is acknowledged. */
+    void onLastHad(Runnable task) {
+        urgent.add(new Urgent(next() - 1, task));
+    }
+
+    /** All up to {@code count} outlive the other node. */
+    void passed(long count) {
+        passed = Math.max(passed, count);
     }
 
     private void tellAgain() {
@@ -167,7 +187,8 @@ final class Outgoing {
 
     /** Called now and then while something waits for an acknowledgement; {@code open}: the link takes frames. */
     void look(boolean open) {
-        if (++hadLooks >= KEPT || hadBytes >= KEPT_BYTES) {
+        boolean isPassed = hadBefore.isEmpty() || passed >= acknowledged - had.size();
+        if (++hadLooks >= (isPassed ? KEPT : KEPT_UNPASSED) || hadBytes >= (isPassed ? KEPT_BYTES : MOST)) {
             forgetOldest();
         }
         if (!open || unacknowledged.isEmpty()) {

@@ -6,21 +6,23 @@ import io.netty.buffer.ByteBuf;
  * What each frame of the bus begins with: the epoch of the node that sends, the epoch of the node that is to receive,
  * and which of the sender's event loops says it as which of its frames. All numbers are big-endian.
  *
- * @param lane the number of the event loop, 16 bits
+ * @param lane the number of the event loop, 15 bits; in acknowledgements with {@link #PASSED}, or without
  * @param number from 1 on, 47 bits
- * @param missing in acknowledgements: later frames came and were not taken
+ * @param urgent the frame is to be acknowledged at once; in acknowledgements: later frames came and were not taken
  */
-record Tag(long sender, long receiver, int lane, long number, boolean missing) {
+record Tag(long sender, long receiver, int lane, long number, boolean urgent) {
     static final int LENGTH = 3 * Long.BYTES;
-    static final int MOST_LANES = 1 << 16;
+
+    /** What the receiver has sent because of these frames has arrived, too. Releases that do not know it find no such lane. */
+    static final int PASSED = 1 << 15;
 
     private static final int NUMBER_BITS = 47;
     private static final long NUMBERS = (1L << NUMBER_BITS) - 1;
 
-    static void write(ByteBuf out, long sender, long receiver, int lane, long number, boolean missing) {
+    void write(ByteBuf out) {
         out.writeLong(sender)
                 .writeLong(receiver)
-                .writeLong((long) lane << (NUMBER_BITS + 1) | (missing ? 1L << NUMBER_BITS : 0) | number);
+                .writeLong((long) lane << (NUMBER_BITS + 1) | (urgent ? 1L << NUMBER_BITS : 0) | number);
     }
 
     static Tag read(ByteBuf in) {

@@ -104,16 +104,23 @@ public final class TransportBus implements NodeBus {
         return send(node, frame, true);
     }
 
+    @Override
+    public Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
+        Verdict verdict = counted(sender().send(node, frame, true, had));
+        transport.flush(node);
+        return verdict;
+    }
+
     private Verdict send(NodeId node, ByteBuf frame, boolean keep) {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
-            return counted(sender.send(node, frame, keep));
+            return counted(sender.send(node, frame, keep, null));
         }
         if (!keep && (epoch() == 0 || !transport.writable(node))) {
             frame.release();
             return counted(Verdict.UNREACHABLE);
         }
-        sender.loop().execute(() -> counted(sender.send(node, frame, true)));
+        sender.loop().execute(() -> counted(sender.send(node, frame, true, null)));
         return Verdict.SENT;
     }
 
@@ -135,6 +142,19 @@ public final class TransportBus implements NodeBus {
         } else {
             sender.loop().execute(() -> sender.onHad(task));
         }
+    }
+
+    /** {@link #onHad} for all event loops. */
+    private void onAllHad(Runnable task) {
+        List<LoopSender> all = List.copyOf(lanes.values());
+        AtomicInteger left = new AtomicInteger(all.size() + 1);
+        Runnable had = () -> {
+            if (left.decrementAndGet() == 0) {
+                task.run();
+            }
+        };
+        all.forEach(sender -> sender.loop().execute(() -> sender.onHad(had)));
+        had.run();
     }
 
     @Override
@@ -251,13 +271,15 @@ public final class TransportBus implements NodeBus {
         return known != null
                 ? known
                 : incoming.computeIfAbsent(
-                        from, node -> new IncomingFrames(node, timers, words -> transport.tell(node, TAKEN, words)));
+                        from,
+                        node -> new IncomingFrames(
+                                node, timers, words -> transport.tell(node, TAKEN, words), this::onAllHad));
     }
 
     private void taken(NodeId from, ByteBuf words) {
         while (words.readableBytes() >= Tag.LENGTH) {
             Tag word = Tag.read(words);
-            LoopSender sender = lanes.get(word.lane());
+            LoopSender sender = lanes.get(word.lane() & ~Tag.PASSED);
             if (sender != null) {
                 sender.loop().execute(() -> sender.acknowledged(from, word));
             }

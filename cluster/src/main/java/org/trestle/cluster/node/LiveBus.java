@@ -53,6 +53,16 @@ final class LiveBus implements NodeBus {
     }
 
     @Override
+    public Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
+        NodeBus bus = current;
+        if (bus == null) {
+            frame.release();
+            return Verdict.UNREACHABLE;
+        }
+        return bus.sendUrgently(node, frame, had);
+    }
+
+    @Override
     public boolean keep(ByteBuf frame) {
         NodeBus bus = current;
         if (bus == null) {

@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeAddress;
@@ -36,8 +37,14 @@ import org.trestle.cluster.transport.PeerTransport;
 final class TransportBusTest {
     private static final NodeId A = new NodeId("00000000000000aa");
     private static final NodeId B = new NodeId("00000000000000bb");
-    private static final Map<NodeId, NodeAddress> BOOK =
-            Map.of(A, new NodeAddress("10.0.0.1", 5290), B, new NodeAddress("10.0.0.2", 5290));
+    private static final NodeId C = new NodeId("00000000000000cc");
+    private static final Map<NodeId, NodeAddress> BOOK = Map.of(
+            A,
+            new NodeAddress("10.0.0.1", 5290),
+            B,
+            new NodeAddress("10.0.0.2", 5290),
+            C,
+            new NodeAddress("10.0.0.3", 5290));
 
     @TempDir
     private Path directory;
@@ -50,7 +57,7 @@ final class TransportBusTest {
 
     /** What both know of each other's runs. */
     private static final class Members implements MemberView {
-        private final Map<NodeId, Long> runs = new HashMap<>(Map.of(A, 10L, B, 20L));
+        private final Map<NodeId, Long> runs = new HashMap<>(Map.of(A, 10L, B, 20L, C, 25L));
         private final Set<Long> ended = new HashSet<>();
 
         @Override
@@ -104,6 +111,14 @@ final class TransportBusTest {
 
     private void pass(int millis) {
         timers.advance(Duration.ofMillis(millis));
+    }
+
+    @AfterEach
+    void release() {
+        for (End each : List.of(a, b)) {
+            each.bus.close(new HeldFrames(directory), task -> {});
+        }
+        pass(100);
     }
 
     @Test
@@ -216,6 +231,33 @@ final class TransportBusTest {
         pass(100);
         assertEquals(List.of(0, 1), b.received);
         assertEquals(List.of(1), a.had);
+    }
+
+    @Test
+    void whatTheReceiverCouldNotPassOnComesBackHoweverOld() {
+        new End(C);
+        network.cut(B, C);
+        b.bus.receive((from, frame) -> b.bus.sendOrKeep(C, frame.copy()));
+        a.bus.send(B, number(0));
+        pass(12_000);
+        members.ended.add(20L);
+        pass(100);
+        assertEquals(List.of(0), a.had);
+    }
+
+    @Test
+    void whatIsUrgentIsAcknowledgedAtOnce() {
+        List<String> had = new ArrayList<>();
+        a.bus.sendUrgently(B, number(0), () -> had.add("first"));
+        pass((int) IncomingFrames.PAUSE.toMillis() / 2);
+        assertEquals(List.of("first"), had);
+        network.cut(A, B);
+        a.bus.sendUrgently(B, number(1), () -> had.add("second"));
+        pass(1000);
+        assertEquals(List.of("first"), had);
+        network.heal();
+        pass(1000);
+        assertEquals(List.of("first", "second"), had);
     }
 
     @Test

@@ -175,7 +175,9 @@ final class TestCluster implements AutoCloseable {
                 .lost(node.id, node.epoch)
                 .toCompletableFuture()
                 .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-        nodes.forEach(sender -> sender.lanes.get(0).execute(() -> sender.giveBack(node.id)));
+        nodes.stream()
+                .filter(sender -> sender != node)
+                .forEach(sender -> sender.lanes.get(0).execute(() -> sender.giveBack(node.id)));
     }
 
     @Override
@@ -223,6 +225,9 @@ final class TestCluster implements AutoCloseable {
         volatile boolean dead;
         /** Whether others say no more that they had what it sends. */
         volatile boolean unheard;
+
+        /** Whether its heir confirms nothing. */
+        volatile boolean unconfirmed;
         /** Whether it hears no more that others had what it sends. */
         volatile boolean remembers;
         /** What it sends and nobody gets. */
@@ -368,6 +373,15 @@ final class TestCluster implements AutoCloseable {
             }
             unacknowledged.add(new Returned(node, frame, timers.now(), directory.position()));
             return Verdict.SENT;
+        }
+
+        @Override
+        public Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
+            Verdict verdict = sendOrKeep(node, frame);
+            if (!unconfirmed && !loop().isShuttingDown()) {
+                loop().execute(had);
+            }
+            return verdict;
         }
 
         @Override
