@@ -89,6 +89,8 @@ public final class HeirLink implements Copies, AutoCloseable {
         heir = next;
         if (next != null) {
             tellAll(next);
+        } else {
+            byLoop.forEach((loop, words) -> loop.execute(words::forget));
         }
     }
 
@@ -162,9 +164,12 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     private LoopWords words(EventLoop loop) {
         LoopWords known = byLoop.get(loop);
-        return known != null
-                ? known
-                : byLoop.computeIfAbsent(loop, fresh -> new LoopWords(fresh, cluster.bus(), () -> heir, this::refused));
+        return known != null ? known : byLoop.computeIfAbsent(loop, this::fresh);
+    }
+
+    private LoopWords fresh(EventLoop loop) {
+        Unconfirmed unconfirmed = new Unconfirmed(loop, timers, cluster.tables()::barrier);
+        return new LoopWords(loop, cluster.bus(), unconfirmed, () -> heir, this::refused);
     }
 
     @Override
@@ -188,11 +193,8 @@ public final class HeirLink implements Copies, AutoCloseable {
     }
 
     @Override
-    public void tellNow(ClientSession session) {
-        LoopWords known = byLoop.get(session.loop());
-        if (known != null) {
-            known.tellNow();
-        }
+    public void whenKnown(ClientSession session, Runnable task) {
+        words(session.loop()).whenKnown(task);
     }
 
     @Override

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Heirs.Heir;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Copies;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * What one event loop has to tell the heir: one frame for each of its turns, which goes out before clients get what it is about.
+ * What one event loop has to tell the heir: one frame for each of its turns, which it confirms before clients get what it is about.
  * Confined to that loop.
  */
 final class LoopWords {
@@ -26,14 +27,17 @@ final class LoopWords {
     private final NodeBus bus;
     private final Supplier<@Nullable Heir> heir;
     private final Runnable refused;
+    private final Unconfirmed unconfirmed;
     private List<ClientSession> touched = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private boolean planned;
+    private boolean awaited;
 
     /** {@code refused}: the heir has not been told something, and does not know everything any more. */
-    LoopWords(EventLoop loop, NodeBus bus, Supplier<@Nullable Heir> heir, Runnable refused) {
+    LoopWords(EventLoop loop, NodeBus bus, Unconfirmed unconfirmed, Supplier<@Nullable Heir> heir, Runnable refused) {
         this.loop = loop;
         this.bus = bus;
+        this.unconfirmed = unconfirmed;
         this.heir = heir;
         this.refused = refused;
     }
@@ -44,17 +48,21 @@ final class LoopWords {
 
     /** Where the next word about the session goes. */
     ByteBuf about(ClientSession session) {
-        ByteBuf out = batch;
-        if (out != null && out.readableBytes() > MUCH) {
+        if (batch != null && batch.readableBytes() > MUCH) {
             send();
-            out = null;
         }
+        ByteBuf out = batch();
+        StanzaBytes.text(out, session.id());
+        return out;
+    }
+
+    private ByteBuf batch() {
+        ByteBuf out = batch;
         if (out == null) {
             out = ByteBufAllocator.DEFAULT.buffer(1024).writeByte(FRAME);
             batch = out;
         }
         plan();
-        StanzaBytes.text(out, session.id());
         return out;
     }
 
@@ -71,10 +79,15 @@ final class LoopWords {
         }
     }
 
-    /** Does not wait for the end of the turn, when there is something to tell. */
-    void tellNow() {
-        if (batch != null || !touched.isEmpty()) {
-            flush();
+    /** See {@link Copies#whenKnown}. */
+    void whenKnown(Runnable task) {
+        if (heir.get() == null) {
+            unconfirmed.confirm(unconfirmed.count());
+            task.run();
+        } else {
+            unconfirmed.add(task);
+            awaited = true;
+            batch();
         }
     }
 
@@ -98,19 +111,26 @@ final class LoopWords {
         }
         if (to == null) {
             out.release();
-        } else if (bus.sendOrKeep(to.node(), out) == NodeBus.Verdict.UNREACHABLE) {
+            return;
+        }
+        long count = unconfirmed.count();
+        boolean urgent = awaited;
+        awaited = false;
+        NodeBus.Verdict verdict = urgent
+                ? bus.sendUrgently(to.node(), out, () -> unconfirmed.confirm(count))
+                : bus.sendOrKeep(to.node(), out);
+        if (verdict == NodeBus.Verdict.UNREACHABLE) {
             refused.run();
-        } else {
-            bus.flush(to.node());
         }
     }
 
-    /** Another heir is told everything anew. */
+    /** The heir is gone, or is told everything anew: nothing waits for what it was told. */
     void forget() {
         ByteBuf old = batch;
         batch = null;
         if (old != null) {
             old.release();
         }
+        unconfirmed.confirm(unconfirmed.count());
     }
 }

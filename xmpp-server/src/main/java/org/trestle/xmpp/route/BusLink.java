@@ -10,7 +10,6 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -85,9 +84,8 @@ final class BusLink {
     }
 
     /** It comes back to {@link Returns} when this node serves. */
-    boolean keep(Message message) {
-        return bus.keep(FrameCodec.encode(
-                ByteBufAllocator.DEFAULT, new Frame.Carried(Recipient.ADDRESS, 0, null, "", 0, message)));
+    boolean keep(Frame.Carried carried) {
+        return bus.keep(FrameCodec.encode(ByteBufAllocator.DEFAULT, carried));
     }
 
     /** A lost one is made up for: who stopped goes on after a while (see {@code Endpoint}), who did not is stopped again. */

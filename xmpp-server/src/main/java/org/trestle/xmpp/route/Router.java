@@ -153,7 +153,14 @@ public final class Router implements Switchboard {
 
     @Override
     public boolean later(Message message) {
-        return link.keep(message);
+        return link.keep(new Frame.Carried(Recipient.ADDRESS, 0, null, "", 0, message));
+    }
+
+    @Override
+    public void later(String session, Stanza stanza, String sender, int number) {
+        if (!link.keep(new Frame.Carried(Recipient.ONLY, 0, session, sender, number, stanza))) {
+            meters.dropped(Drop.FRAME);
+        }
     }
 
     @Override

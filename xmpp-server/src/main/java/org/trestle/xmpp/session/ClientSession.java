@@ -324,7 +324,7 @@ public final class ClientSession extends Endpoint {
         return resumption.report().isTold();
     }
 
-    /** Whether another node can go on with it. */
+    @Override
     public boolean isResumable() {
         return resumption.isResumable();
     }
@@ -385,7 +385,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     protected boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
-        return resumption.write(stanza, copy);
+        return resumption.write(stanza, source, copy);
     }
 
     @Override

@@ -23,8 +23,11 @@ public interface Copies {
     /** The session is asked for its {@link ClientSession#report} at the end of this turn of its loop. On that loop. */
     void touched(ClientSession session);
 
-    /** The heir is told now what is new of the sessions on this loop; before their clients are. On that loop. */
-    void tellNow(ClientSession session);
+    /**
+     * Runs {@code task} when the heir has heard what was said of the session until now, or cannot; tasks keep their order. On the loop of
+     * the session.
+     */
+    void whenKnown(ClientSession session, Runnable task);
 
     /** The session is known to the heir, or replaces what was known. On its loop. */
     void whole(ClientSession session);
@@ -65,7 +68,9 @@ public interface Copies {
         public void touched(ClientSession session) {}
 
         @Override
-        public void tellNow(ClientSession session) {}
+        public void whenKnown(ClientSession session, Runnable task) {
+            task.run();
+        }
 
         @Override
         public void whole(ClientSession session) {}

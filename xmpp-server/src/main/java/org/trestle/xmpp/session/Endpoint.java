@@ -108,6 +108,11 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
+    /** Whether another node can go on with it. */
+    public boolean isResumable() {
+        return false;
+    }
+
     /** By what number it knows the stanza that it is sending, so that this is not taken twice; 0 when it has none. On the loop. */
     public int number() {
         return 0;

@@ -33,10 +33,12 @@ final class Resumption implements StreamManagement {
     /** What is sent while it is not known yet what was sent before, by another node; null when it is. */
     private @Nullable List<Early> early;
 
+    private @Nullable Withheld withheld;
     private boolean enabled;
-    private Duration time = Duration.ZERO;
+    private volatile Duration time = Duration.ZERO;
     private final Taken taken;
     private boolean requested;
+    private boolean resending;
     private long requestedAt;
     private volatile boolean away;
     private int outages;
@@ -107,7 +109,7 @@ final class Resumption implements StreamManagement {
     }
 
     /** Gives a stanza to the stream, and keeps it until the client has it; false when it is lost, because the stream is over. */
-    boolean write(Stanza stanza, boolean copy) {
+    boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
         List<Early> waiting = early;
         if (!enabled && waiting == null) {
             return session.stream().send(stanza);
@@ -120,10 +122,9 @@ final class Resumption implements StreamManagement {
             return true;
         }
         unacknowledged.add(sent);
-        report.sent(sent); // before the client has it: who has more than is known elsewhere gets it twice
+        report.sent(sent, source);
         if (!away) {
-            session.stream().send(stanza);
-            askWhenMany();
+            send(stanza);
         } else if (isCrowded()) {
             context.meters().crowded();
             session.end(null);
@@ -131,9 +132,40 @@ final class Resumption implements StreamManagement {
         return true;
     }
 
+    private void send(Stanza stanza) {
+        if (!isResumable()) {
+            sendNow(stanza);
+            return;
+        }
+        Withheld waiting = withheld == null ? new Withheld(this::sendNow) : withheld;
+        withheld = waiting;
+        waiting.add(stanza);
+        context.copies().whenKnown(session, waiting);
+    }
+
+    private void sendNow(Stanza stanza) {
+        session.stream().send(stanza);
+        askWhenMany();
+    }
+
+    @Override
+    public void ending() {
+        while (withheld != null && withheld.size() > 0) {
+            withheld.run();
+        }
+    }
+
+    private void streamGone() {
+        if (withheld != null) {
+            withheld.forget();
+            withheld = null;
+        }
+    }
+
     /** Asks the client what it has, when that is due. */
     private void askWhenMany() {
-        if (!requested && (unacknowledged.size() >= ASK_STANZAS || unacknowledged.bytes() >= ASK_BYTES)) {
+        int given = unacknowledged.size() - (withheld == null ? 0 : withheld.size());
+        if (!requested && !resending && (given >= ASK_STANZAS || (given > 0 && unacknowledged.bytes() >= ASK_BYTES))) {
             ask();
         }
     }
@@ -238,7 +270,7 @@ final class Resumption implements StreamManagement {
         if (acknowledged == null) {
             lost();
         } else {
-            unacknowledged.all().forEach(sent -> session.stream().send(sent.stanza()));
+            resend();
         }
     }
 
@@ -270,6 +302,7 @@ final class Resumption implements StreamManagement {
 
     /** The connection is lost; the session waits for another one, for a while. */
     void lost() {
+        streamGone();
         away = true;
         requested = false;
         int outage = ++outages;
@@ -305,15 +338,23 @@ final class Resumption implements StreamManagement {
         requested = false;
         cancel();
         session.reconnected(other);
-        report.on(other);
-        unacknowledged.all().forEach(sent -> other.send(sent.stanza()));
+        resend();
         session.queue(null);
         context.meters().resumed();
         return new ResumeResult.Resumed(session, taken.again());
     }
 
+    /** A request would overtake the answer to {@code <resume/>}, which stanzas wait for. */
+    private void resend() {
+        streamGone();
+        resending = true;
+        unacknowledged.all().forEach(sent -> send(sent.stanza()));
+        resending = false;
+    }
+
     /** It goes on elsewhere. */
     void forget() {
+        streamGone();
         cancel();
         unacknowledged.drain();
     }

@@ -1,8 +1,9 @@
 package org.trestle.xmpp.session;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.stream.XmppStream;
 
 /** What the heir of this node is told of one session that can be resumed. Confined to the loop of the session. */
 final class SessionReport {
@@ -19,9 +20,14 @@ final class SessionReport {
     private int place;
     private long lastEntry;
     private int lastPlace;
+    /** What only this node has until the heir has heard of it, and its sender does not send again. */
+    private final Deque<Unique> unique = new ArrayDeque<>(0);
+
     private boolean isTold;
     private boolean isTouched;
     private boolean isChanged;
+
+    private record Unique(Unacknowledged.Sent sent, String sender, int number) {}
 
     SessionReport(ClientSession session, Copies copies) {
         this.session = session;
@@ -31,16 +37,9 @@ final class SessionReport {
     /** From now on the heir is told; also when it should have been before, and nobody was there. */
     void begin() {
         isTold = true;
-        on(session.stream());
+
         if (copies.isOn()) {
             copies.whole(session);
-        }
-    }
-
-    /** What the client gets on this stream the heir knows before it: it would else come again, after this node. */
-    void on(XmppStream stream) {
-        if (isTold) {
-            stream.first(() -> copies.tellNow(session));
         }
     }
 
@@ -51,6 +50,9 @@ final class SessionReport {
     /** What the heir knows stays as it is: something that was said of the session may be lost, and what follows would not fit. */
     void stop() {
         isTold = false;
+        unique.forEach(each ->
+                session.context().switchboard().later(session.id(), each.sent.stanza(), each.sender, each.number));
+        unique.clear();
     }
 
     void end() {
@@ -95,9 +97,13 @@ final class SessionReport {
         }
     }
 
-    void sent(Unacknowledged.Sent sent) {
+    void sent(Unacknowledged.Sent sent, @Nullable Source source) {
         if (isTold && copies.isOn()) {
             SessionCopy.writeSent(copies.word(session), sender, number, entry, place, sent);
+            if (number != 0 && source instanceof Endpoint here && !here.isResumable()) {
+                unique.add(new Unique(sent, sender, number));
+                copies.whenKnown(session, unique::poll);
+            }
         }
         sender = "";
         number = 0;

@@ -26,6 +26,9 @@ public interface Switchboard {
         return false;
     }
 
+    /** The same for what a session may have had: it knows that by the {@code number} that its {@code sender} has given it. */
+    default void later(String session, Stanza stanza, String sender, int number) {}
+
     /** Tells others now what this event loop has given to components; see {@link Source#written}. */
     default void tellWritten() {}
 

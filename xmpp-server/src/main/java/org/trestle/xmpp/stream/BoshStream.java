@@ -45,7 +45,7 @@ final class BoshStream implements Carrier {
 
     private boolean over;
     private boolean flushPlanned;
-    private Runnable first = () -> {};
+
     private @Nullable Future<?> deadline;
     private long lastPoll = Long.MIN_VALUE;
     /** How long no request may come, in seconds. */
@@ -243,13 +243,8 @@ final class BoshStream implements Carrier {
         return oldest != null && read != null && oldest.rid() == read.rid();
     }
 
-    @Override
-    public void first(Runnable task) {
-        first = task;
-    }
-
     private void speak() {
-        first.run();
+
         byte[] body = BoshText.body(attributes + (terms.acknowledged() ? window.acknowledgement() : ""), unsaid);
         unsaid = null;
         attributes = "";

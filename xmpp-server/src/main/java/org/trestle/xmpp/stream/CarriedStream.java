@@ -323,11 +323,6 @@ final class CarriedStream implements XmppStream {
         carrier.watch(watch);
     }
 
-    @Override
-    public void first(Runnable task) {
-        carrier.first(task);
-    }
-
     private boolean write(Stanza stanza) {
         if (isOver()) {
             return false;
@@ -406,8 +401,11 @@ final class CarriedStream implements XmppStream {
     private void lastWord() {
         StreamListener known = listener;
         StreamManagement management = known == null ? null : known.management();
-        if (phase == Phase.OPEN && !endedByPeer && management != null && management.isEnabled()) {
-            say(Acknowledgements.taken(management.handled()));
+        if (phase == Phase.OPEN && management != null && management.isEnabled()) {
+            management.ending();
+            if (!endedByPeer) {
+                say(Acknowledgements.taken(management.handled()));
+            }
         }
     }
 

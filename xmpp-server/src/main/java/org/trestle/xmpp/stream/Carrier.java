@@ -35,9 +35,6 @@ interface Carrier {
     /** See {@link XmppStream#watch}. */
     default void watch(WriteWatch watch) {}
 
-    /** See {@link XmppStream#first}. */
-    default void first(Runnable task) {}
-
     /** Something without a meaning, so that a connection that is gone is noticed. */
     void keepAlive();
 

@@ -26,7 +26,7 @@ final class Output {
     private int expected = LEAST_BYTES;
     private boolean flushPlanned;
     private @Nullable WriteWatch watch;
-    private @Nullable Runnable first;
+
     /** How many there were so far. */
     private int stanzas;
 
@@ -47,11 +47,6 @@ final class Output {
 
     void watch(WriteWatch other) {
         watch = other;
-    }
-
-    /** {@code task} runs each time before something goes out: others have to know of it before the peer has it. */
-    void first(Runnable task) {
-        first = task;
     }
 
     /** Sends XML that stands for itself on this stream. */
@@ -90,23 +85,9 @@ final class Output {
         return context().channel().isWritable() ? 0 : context().channel().bytesBeforeWritable();
     }
 
-    /** All that has come was read. What others are to be told first waits for the end of the turn, and is one message then. */
-    void answered() {
-        if (first == null) {
-            flushGathered();
-        }
-    }
-
-    private void tellOthers() {
-        Runnable task = first;
-        if (task != null) {
-            task.run();
-        }
-    }
-
     /** Sends what was gathered now. */
     ChannelFuture flush() {
-        tellOthers();
+
         ByteBuf out = gathered;
         gathered = null;
         return context()
@@ -118,7 +99,7 @@ final class Output {
     /** Sends what was gathered, if anything. */
     void flushGathered() {
         flushPlanned = false;
-        tellOthers();
+
         ByteBuf out = gathered;
         gathered = null;
         if (out != null) {

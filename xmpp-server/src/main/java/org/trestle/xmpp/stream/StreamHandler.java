@@ -96,7 +96,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        output.answered();
+        output.flushGathered();
         context.fireChannelReadComplete();
     }
 
@@ -192,11 +192,6 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     @Override
     public void watch(WriteWatch watch) {
         output.watch(watch);
-    }
-
-    @Override
-    public void first(Runnable task) {
-        output.first(task);
     }
 
     @Override

@@ -30,6 +30,9 @@ public interface StreamManagement {
     /** Whether stanzas are counted. */
     boolean isEnabled();
 
+    /** The stream is about to end in order: what is withheld from it goes out now. */
+    default void ending() {}
+
     /** How many stanzas of the client were taken since {@link #enable}. */
     int handled();
 

@@ -106,7 +106,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        output.answered();
+        output.flushGathered();
         context.fireChannelReadComplete();
     }
 
@@ -166,11 +166,6 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
             LOG.debug("peer does not read and is given up: peer={}", client.address());
             abort();
         }
-    }
-
-    @Override
-    public void first(Runnable task) {
-        output.first(task);
     }
 
     /** White space is no frame; each browser answers this one by itself (RFC 7395 3.8). */

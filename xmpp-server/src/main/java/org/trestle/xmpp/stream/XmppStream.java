@@ -40,9 +40,6 @@ public interface XmppStream {
     /** Tells {@code watch} from now on what is given to the socket; a stream without one of its own never does. */
     default void watch(WriteWatch watch) {}
 
-    /** Runs {@code task} from now on each time before the peer gets something. */
-    default void first(Runnable task) {}
-
     /** Whether the peer keeps up. When false, stop what feeds it until {@link StreamListener#writable()}. */
     boolean writable();
 

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,23 +23,16 @@ final class OutputTest {
     @Test
     void anAnswerGoesOutAtOnce() {
         output.xml("<a/>");
-        output.answered();
+        output.flushGathered();
         assertEquals(1, sent());
     }
 
     @Test
-    void whatOthersHaveToKnowFirstTheyAreToldFirst() {
-        List<Integer> sentBefore = new ArrayList<>();
-        output.first(() -> sentBefore.add(sent()));
+    void allOfOneTurnGoesOutTogether() {
         output.xml("<a/>");
-        output.answered();
-        assertEquals(0, sent(), "more may be said in this turn");
-        channel.runPendingTasks();
-        assertEquals(List.of(0), sentBefore);
-        assertEquals(1, sent());
         output.xml("<b/>");
-        output.flushGathered();
-        assertEquals(List.of(0, 1), sentBefore);
-        assertEquals(2, sent());
+        assertEquals(0, sent());
+        channel.runPendingTasks();
+        assertEquals(1, sent());
     }
 }

@@ -1,0 +1,107 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.heir.HeirLink;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stream.ResumeResult;
+
+/** A node and its heir do not hear each other: one of them is about to be lost. */
+final class SilentHeirTest {
+    private TestCluster cluster;
+    private TestCluster.Node node;
+    private Peer alice;
+    private Peer bob;
+    private String id;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new TestCluster(3).withHeirs();
+        node = cluster.node(0);
+        alice = node.client("alice", "a");
+        bob = cluster.node(2).client("bob", "b");
+        id = alice.enable(true, 0);
+        cluster.settle();
+        node.unconfirmed = true;
+        node.swallows = HeirLink::isFrame;
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    /** How many stanzas alice gets in the next second. */
+    private int aSecond() throws Exception {
+        cluster.settle();
+        cluster.timers.advance(Duration.ofSeconds(1));
+        cluster.settle();
+        return alice.drained();
+    }
+
+    private Peer resumed() throws Exception {
+        node.serve(false);
+        cluster.settle();
+        cluster.cutOff(node);
+        cluster.declareLost(node);
+        Peer again = new Peer(cluster.loop(), BareJid.of("alice@trestle.test"));
+        assertInstanceOf(ResumeResult.Resumed.class, alice.resume(cluster.node(2), again, id, 0));
+        return again;
+    }
+
+    @Test
+    void aNodeWithoutAMajoritySaysNothingThatComesAgain() throws Exception {
+        cluster.log().cut(node.id, true);
+        cluster.node(2).remembers = true;
+        bob.chat(alice.jid, "1");
+        assertEquals(0, aSecond());
+
+        Peer again = resumed();
+        again.expectMessage("1");
+        again.expectNothing();
+    }
+
+    @Test
+    void aNodeWithAMajorityGoesOnWithoutItsHeir() throws Exception {
+        bob.chat(alice.jid, "1");
+        bob.chat(alice.jid, "2");
+        cluster.settle();
+        assertEquals(0, alice.drained());
+        assertEquals(2, aSecond());
+    }
+
+    @Test
+    void nothingWaitsForAnHeirThatIsLost() throws Exception {
+        bob.chat(alice.jid, "1");
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        cluster.declareLost(cluster.node(1));
+        alice.expectMessage("1");
+    }
+
+    /** The heir has heard of the first one, and could not say so. */
+    @Test
+    void whatItsSenderWouldNotSendAgainFollowsWhenTheNodeIsBack() throws Exception {
+        Peer bridge = node.component("cb1");
+        cluster.log().cut(node.id, true);
+        node.swallows = frame -> false;
+        bridge.chat(alice.jid, "1");
+        cluster.settle();
+        node.swallows = HeirLink::isFrame;
+        bridge.chat(alice.jid, "2");
+        assertEquals(0, aSecond());
+
+        Peer again = resumed();
+        again.expectMessage("1");
+        again.expectNothing();
+        cluster.log().cut(node.id, false);
+        node.lanes.get(0).execute(() -> node.giveBack(node.id));
+        again.expectMessage("2");
+        again.expectNothing();
+    }
+}
