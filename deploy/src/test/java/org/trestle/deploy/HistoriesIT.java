@@ -156,8 +156,7 @@ final class HistoriesIT {
                 reads afterwards.
 
                 %s
-                Two kinds of messages may come twice, and %,d did: what somebody had not confirmed when he lost his session and logged in anew, and what a node
-                told its clients while the others did not hear it, until its lease was over.
+                Who loses his session and logs in anew gets again what he had not confirmed (XEP-0198): %,d messages.
 
                 *Waited* is the longest time in which one of the people heard nothing from any node. *Whole* is when all three nodes served again, after
                 what had happened was over; a killed node starts anew.

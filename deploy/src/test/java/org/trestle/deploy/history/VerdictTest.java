@@ -104,30 +104,13 @@ final class VerdictTest {
     }
 
     @Test
-    void whatALonelyNodeBroughtItsClientsMayComeAgainFromOthers() {
-        String before = """
+    void aNodeThatWasCutOffIsNoExcuse() {
+        breaks(NothingTwice.class, List.of(2L, 4L), """
                 1.000000 alice node1 sends bob s1
                 1.000001 bob node1 gets alice s1
                 3.000000 log node1 fences 2000
-                """;
-        String again = "4.000000 bob node2 gets alice s1";
-        holds(before + again);
-        breaks(NothingTwice.class, List.of(2L, 4L), before.replace("3.0", "4.2") + again.replace("4.0", "5.0"));
-        breaks(NothingTwice.class, List.of(2L, 4L), before.replace("log node1", "log node3") + again);
-    }
-
-    @Test
-    void soMayWhatArrivesWhenTheNodeHasGivenUpTheConnection() {
-        String before = """
-                0.500000 bob node1 binds
-                1.000000 alice node1 sends bob s1
-                3.000000 log node1 fences 2000
-                """;
-        String arrived = "4.000000 bob node1 gets alice s1\n";
-        String again = "5.000000 bob node2 gets alice s1";
-        holds(before + arrived + again);
-        String anew = "3.500000 bob node1 resumes\n";
-        breaks(NothingTwice.class, List.of(5L, 6L), before + anew + arrived + again);
+                4.000000 bob node2 gets alice s1
+                """);
     }
 
     @Test
