@@ -1,5 +1,6 @@
 package org.trestle.xmpp.component;
 
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -26,8 +27,9 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
     private final Components components;
     private final Unwritten unwritten = new Unwritten();
     private final Heard heard = new Heard(true);
+    private final Sequence sequence;
     private int pings;
-    private int sent;
+
     private boolean disconnected;
     private boolean finished;
     private boolean left;
@@ -41,6 +43,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         this.domain = domain;
         this.server = server;
         this.components = components;
+        this.sequence = new Sequence(this, context().copies());
         stream.watch(this);
     }
 
@@ -72,14 +75,40 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
                     "this stream is that of " + domain + ", it cannot send as " + from));
             return;
         }
-        sent++;
+
         Stanza stamped = from == null ? stanza.withFrom(domain) : stanza;
-        context().switchboard().route(stamped.to() == null ? stamped.withTo(server) : stamped, this);
+        Stanza addressed = stamped.to() == null ? stamped.withTo(server) : stamped;
+        if (addressed instanceof Iq iq
+                && iq.isRequest()
+                && server.equals(iq.to())
+                && Sequence.NAMESPACE.equals(iq.content().firstNamespace())) {
+            sequence.asked(iq);
+        } else {
+            sequence.next();
+            context().switchboard().route(addressed, this);
+        }
+    }
+
+    /** One that its stream has refused counts, too. */
+    @Override
+    public void answered(@Nullable Stanza reply) {
+        sequence.next();
+        super.answered(reply);
+    }
+
+    @Override
+    public String sequence() {
+        return sequence.name();
+    }
+
+    @Override
+    public void until(CompletionStage<?> written) {
+        sequence.until(written);
     }
 
     @Override
     public int number() {
-        return context().copies().isOn() ? sent : 0;
+        return context().copies().isOn() ? sequence.number() : 0;
     }
 
     @Override

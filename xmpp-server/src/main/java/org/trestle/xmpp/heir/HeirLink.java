@@ -22,6 +22,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Copies;
+import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.ManagementLimits;
 import org.trestle.xmpp.session.SessionCopy;
@@ -209,9 +210,9 @@ public final class HeirLink implements Copies, AutoCloseable {
     }
 
     @Override
-    public void whenSafe(ClientSession session, Runnable task) {
+    public void whenSafe(Endpoint endpoint, Runnable task) {
         if (isOn()) {
-            safety.await(() -> session.onLoop(task));
+            safety.await(() -> endpoint.onLoop(task));
         } else {
             task.run();
         }

@@ -28,7 +28,7 @@ record Transit(Stanza stanza, @Nullable Source source, int hops, String session,
         if (stanza instanceof Presence || !(source instanceof Endpoint endpoint) || endpoint.number() == 0) {
             return new Transit(stanza, source, 0);
         }
-        return new Transit(stanza, source, 0, endpoint.id(), endpoint.number());
+        return new Transit(stanza, source, 0, endpoint.sequence(), endpoint.number());
     }
 
     /** The same on its next attempt. */

@@ -35,8 +35,8 @@ public interface Copies {
     /** The session is over. On its loop. */
     void over(ClientSession session);
 
-    /** Runs {@code task} on the session's loop when nothing that was taken over here until now is lost with this node. */
-    void whenSafe(ClientSession session, Runnable task);
+    /** Runs {@code task} on the endpoint's loop when nothing that was taken over here until now is lost with this node. */
+    void whenSafe(Endpoint endpoint, Runnable task);
 
     /** What the node that had, or kept, a session until it moved here knows of it. */
     CompletionStage<SessionCopy> fetch(NodeId node, String session);
@@ -79,7 +79,7 @@ public interface Copies {
         public void over(ClientSession session) {}
 
         @Override
-        public void whenSafe(ClientSession session, Runnable task) {
+        public void whenSafe(Endpoint endpoint, Runnable task) {
             task.run();
         }
 

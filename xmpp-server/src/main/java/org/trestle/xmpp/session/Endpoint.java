@@ -118,6 +118,11 @@ public abstract class Endpoint implements Source, StreamListener {
         return 0;
     }
 
+    /** The name of the sequence that its {@linkplain #number numbers} belong to. On the loop. */
+    public String sequence() {
+        return id;
+    }
+
     /** Whether it has not had this stanza, by the number that its sender's session gives it. On the loop. */
     public boolean isNew(String sender, int number) {
         return true;

@@ -6,10 +6,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stanzas of one client that are on their way into the log: they count as taken when they are there, so that what a dying node has
+ * Stanzas of one peer that are on their way into the log: they count as taken when they are there, so that what a dying node has
  * not written is sent again. Confined to the loop of the session.
  */
-final class UnderWay {
+public final class UnderWay {
 
     private static final class Entry {
         final int number;
@@ -25,7 +25,7 @@ final class UnderWay {
 
     private final Deque<Entry> entries = new ArrayDeque<>(0);
 
-    void add(int number, CompletionStage<?> written, Endpoint session) {
+    public void add(int number, CompletionStage<?> written, Endpoint session) {
         if (written.toCompletableFuture().isDone()) {
             return;
         }
@@ -56,7 +56,7 @@ final class UnderWay {
     }
 
     /** Runs {@code task} when all that is under way now is settled. */
-    void whenSettled(Runnable task) {
+    public void whenSettled(Runnable task) {
         Entry last = entries.peekLast();
         if (last == null) {
             task.run();

@@ -3,6 +3,7 @@ package org.trestle.xmpp.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -10,6 +11,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** What is for a call bridge whose connection or node is lost: once, and in order. */
@@ -179,5 +181,64 @@ final class ComponentLossTest {
         cluster.settleAll();
         write(alice, 1, 1);
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BRIDGE.toString());
+    }
+
+    private static Iq sequence(String id, String name, String count) {
+        return Iq.of(
+                Iq.Type.SET,
+                null,
+                null,
+                id,
+                Element.of("sequence", "urn:trestle:sequence:0")
+                        .attribute("name", name)
+                        .attribute("count", count)
+                        .build());
+    }
+
+    @Test
+    void whatABridgeSaysAgainOverItsOtherConnectionArrivesOnce() throws Exception {
+        Peer standby = cluster.node(1).component("cb1");
+        Peer active = cluster.node(0).component("cb1");
+        active.send(sequence("begin", "run", "0")).expectIq(Iq.Type.RESULT, "begin");
+        active.chat(alice.jid, "1");
+        active.send(sequence("one", "run", "1")).expectIq(Iq.Type.RESULT, "one");
+        cluster.node(0).unheard = true;
+        active.chat(alice.jid, "2");
+        expect(alice, 1, 2);
+        cluster.node(0).swallows = frame -> true;
+        active.chat(alice.jid, "3").send(sequence("three", "run", "3"));
+        cluster.settle();
+        active.expectNothing();
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+
+        standby.send(sequence("again", "run", "1")).chat(alice.jid, "2").chat(alice.jid, "3");
+        alice.expectMessage("3");
+        alice.expectNothing();
+    }
+
+    @Test
+    void theSequencesOfTwoBridgesAreTwoWhateverTheirNames() throws Exception {
+        for (String name : List.of("cb1", "cb2")) {
+            cluster.node(0).component(name).send(sequence("begin", "run", "0")).chat(alice.jid, name);
+            alice.expectMessage(name);
+        }
+    }
+
+    @Test
+    void whatIsNoSequenceOrOneTooManyIsRefused() throws Exception {
+        Peer bridge = cluster.node(0).component("cb1");
+        for (Iq wrong :
+                List.of(sequence("a", "", "0"), sequence("b", "run", "-1"), sequence("c", "run", "9".repeat(19)))) {
+            bridge.send(wrong).expectError(Condition.BAD_REQUEST, TestCluster.DOMAIN);
+        }
+        cluster.node(0).unheard = true;
+        for (int i = 1; i <= 65; i++) {
+            bridge.send(sequence("r" + i, "run", "0"));
+        }
+        assertEquals(
+                "r65",
+                bridge.expectError(Condition.RESOURCE_CONSTRAINT, TestCluster.DOMAIN)
+                        .id());
     }
 }
