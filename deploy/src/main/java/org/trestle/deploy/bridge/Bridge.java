@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small call bridge: a component (XEP-0114) that stays connected to one of several nodes, or to more than one at a time: the newest
- * connection gets what is sent to it, the others stand by.
+ * connection gets what is sent to it, the others stand by. With more than one it loses nothing with a node: see {@link Outbox} and
+ * {@link Repeats}.
  */
 final class Bridge {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -35,6 +36,8 @@ final class Bridge {
     private final SampleCalls calls;
     private final List<BridgeLine> lines = new ArrayList<>();
     private final ReentrantLock choosing = new ReentrantLock();
+    private final Outbox outbox = new Outbox(this::connection);
+    private final Repeats repeats = new Repeats();
     private volatile BridgeLine speaking;
 
     /**
@@ -107,11 +110,33 @@ final class Bridge {
     }
 
     void connected(InetSocketAddress node) {
+        follow();
         listener.connected(this, node);
     }
 
     void disconnected(InetSocketAddress node, String why) {
+        follow();
         listener.disconnected(this, node, why);
+    }
+
+    private boolean hasStandby() {
+        return lines.size() > 1;
+    }
+
+    private void follow() {
+        if (hasStandby()) {
+            outbox.follow();
+        }
+    }
+
+    /** How many stanzas it has sent again. */
+    long sentAgain() {
+        return outbox.again();
+    }
+
+    /** How many it was sent again, and has left out. */
+    long leftOut() {
+        return repeats.count();
     }
 
     /**
@@ -146,7 +171,11 @@ final class Bridge {
         } else if (name.equals("message") && "error".equals(type)) {
             listener.returned(this, from, String.valueOf(id));
         } else if (name.equals("message")) {
-            listener.message(this, from, stanza.body());
+            if (!hasStandby() || id == null || repeats.isNew(from, id)) {
+                listener.message(this, from, stanza.body());
+            }
+        } else if (name.equals("iq") && "result".equals(type) && jid.endsWith("." + from)) {
+            outbox.answered(String.valueOf(id));
         } else if (name.equals("iq") && ("get".equals(type) || "set".equals(type)) && id != null) {
             return List.of(stanza.namespace().equals(SampleCalls.NAMESPACE) ? calls.join(stanza) : answer(stanza));
         }
@@ -164,15 +193,22 @@ final class Bridge {
                 .answer();
     }
 
-    /** Sends a message; gives the node to whose connection it was written, null when there is none. */
-    @Nullable
-    InetSocketAddress send(String to, String id, String body) {
+    /** Sends a message; false when it cannot. */
+    boolean send(String to, String id, String body) {
+        return say("<message from='" + jid + "' to='" + to + "' id='" + id + "'><body>" + body + "</body></message>");
+    }
+
+    boolean say(String stanza) {
+        if (hasStandby()) {
+            return outbox.send(stanza);
+        }
+        Outbox.Connection only = connection();
+        return only != null && only.write(stanza);
+    }
+
+    private Outbox.@Nullable Connection connection() {
         BridgeLine line = line();
-        InetSocketAddress node = line == null ? null : line.node();
-        boolean written = line != null
-                && line.write("<message from='" + jid + "' to='" + to + "' id='" + id + "'><body>" + body
-                        + "</body></message>");
-        return written ? node : null;
+        return line == null ? null : line.connection();
     }
 
     /** The connection over which it speaks, as long as it is there; then another one. */

@@ -32,6 +32,7 @@ final class BridgeLine {
     private volatile @Nullable Socket socket;
     private volatile @Nullable InetSocketAddress target;
     private volatile @Nullable InetSocketAddress node;
+    private volatile Outbox.@Nullable Connection open;
     private volatile boolean closed;
     private volatile boolean idle;
     private volatile long since;
@@ -112,6 +113,7 @@ final class BridgeLine {
             why = "it could not go on: " + ours;
         }
         boolean was = node != null;
+        open = null;
         node = null;
         drop(socket);
         if (was && !closed) {
@@ -148,11 +150,12 @@ final class BridgeLine {
             await(in, "handshake");
             connection.setSoTimeout(0);
             since = System.nanoTime();
+            open = text -> tryToWrite(connection, text);
             node = next;
             bridge.connected(next);
             while (in.hasNext()) {
                 if (in.next() == XMLStreamConstants.START_ELEMENT) {
-                    stanza(connection, in);
+                    stanza(in);
                 }
             }
         }
@@ -185,24 +188,22 @@ final class BridgeLine {
         return "no reason given";
     }
 
-    private void stanza(Socket connection, XMLStreamReader in) throws XMLStreamException, IOException {
+    private void stanza(XMLStreamReader in) throws XMLStreamException, IOException {
         String name = in.getLocalName();
         if (name.equals("error")) {
             throw new IOException("stream error: " + firstChild(in));
         }
         Received stanza = Received.read(in);
         bridge.awaitOlder(this);
-        for (String answer : bridge.take(name, stanza)) {
-            write(connection, answer);
-        }
+        bridge.take(name, stanza).forEach(bridge::say);
     }
 
-    /** Gives it to the connection; false when there is none. */
-    boolean write(String text) {
-        Socket connection = socket;
-        if (connection == null || node == null) {
-            return false;
-        }
+    /** Null while it is not connected. */
+    Outbox.@Nullable Connection connection() {
+        return open;
+    }
+
+    private boolean tryToWrite(Socket connection, String text) {
         try {
             write(connection, text);
             return true;

@@ -1,8 +1,7 @@
 package org.trestle.deploy.bridge;
 
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,15 +17,11 @@ public final class Exchange {
     private static final Pattern BODY = Pattern.compile("([0-9]{1,18}) (-?[0-9]{1,18})");
 
     private static final String ID = "s";
-    private static final Object UNKNOWN = new Object();
 
     private final String from;
     private final String to;
-    /**
-     * Numbers of those that have neither arrived nor come back. Some do both, when their node is lost with its answers. With the
-     * node to which each was written, when that is known.
-     */
-    private final Map<Long, Object> open = new ConcurrentHashMap<>();
+    /** Numbers of those that have neither arrived nor come back. Some do both, when their node is lost with its answers. */
+    private final Set<Long> open = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong delivered = new AtomicLong();
@@ -53,16 +48,14 @@ public final class Exchange {
         return to;
     }
 
-    /** Sends the next stanza over {@code bridge}; it counts as sent when it was written to a connection. */
+    /** Sends the next stanza over {@code bridge}; it counts as sent when the bridge has taken it. */
     void send(Bridge bridge) {
         long number = sent.get() + 1;
         sending(number);
-        InetSocketAddress node = bridge.send(to, ID + number, number + " " + System.nanoTime());
-        if (node == null) {
-            open.remove(number);
-        } else {
-            open.replace(number, node); // unless it has arrived already
+        if (bridge.send(to, ID + number, number + " " + System.nanoTime())) {
             sent.incrementAndGet();
+        } else {
+            open.remove(number);
         }
     }
 
@@ -86,7 +79,7 @@ public final class Exchange {
     }
 
     void sending(long number) {
-        open.put(number, UNKNOWN);
+        open.add(number);
     }
 
     /** A stanza with this body arrived; one that is not ours, such as the answer of a robot, does not count. */
@@ -160,7 +153,7 @@ public final class Exchange {
 
     /** Which ones these are, for who looks for the reason. */
     String lostNumbers() {
-        return from + " to " + to + ": " + new TreeSet<>(open.keySet());
+        return from + " to " + to + ": " + new TreeSet<>(open);
     }
 
     /** What came last when a later one had arrived, or came twice. */
@@ -168,13 +161,13 @@ public final class Exchange {
         return from + " to " + to + ": " + lastDisorder;
     }
 
-    /** How many of these were written to a node: it had died before it read them, or passed them on. */
-    long lostInto(InetSocketAddress node) {
-        return open.values().stream().filter(node::equals).count();
-    }
-
     /** Of several. */
     record Sum(long sent, long delivered, long returned, long lost, long disordered) {
+        /** Something was sent, and all of it has arrived, once and in order. */
+        boolean isWhole() {
+            return sent > 0 && delivered == sent && returned + lost + disordered == 0;
+        }
+
         String words() {
             return "sent " + sent + ", delivered " + delivered + ", returned to their sender " + returned + ", lost "
                     + lost + ", out of order or twice " + disordered;

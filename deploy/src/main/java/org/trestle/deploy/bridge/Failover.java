@@ -1,7 +1,6 @@
 package org.trestle.deploy.bridge;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +37,7 @@ final class Failover {
     /** A line of the timeline. */
     private record Event(long millis, String text) {}
 
-    /** True when every bridge exchanged stanzas again. */
+    /** True when every bridge exchanged stanzas again, and nothing was lost. */
     boolean run() throws IOException, InterruptedException {
         try (BridgeTraffic traffic =
                         new BridgeTraffic(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
@@ -97,29 +97,31 @@ final class Failover {
         people.stopSending();
         writes.stop();
         pause(1500);
+        await(() -> all(traffic, people).allMatch(exchange -> exchange.lost() == 0));
         events.add(new Event(
                 0,
                 isLeader
                         ? "kill -9 " + before.node() + ", the leader of term " + before.term()
                         : "kill -9 " + victim.getFileName() + "; " + before.node() + " leads"));
-        InetSocketAddress dead = arguments.nodes().get(directories.indexOf(victim));
-        print(traffic, people, dead, found ? after[0] : null, elected[0], again);
+
+        print(traffic, people, found ? after[0] : null, elected[0], again);
         String picture = arguments.values().get("picture");
         if (picture != null && isLeader && after[0] != null && again) {
             Timeline timeline = new Timeline(killed, before.node(), elected[0], after[0].node());
             Files.writeString(
                     Path.of(picture), timeline.draw(traffic.exchanges()).svg());
         }
-        return found && again;
+        boolean whole = Stream.of(traffic.exchanges(), people.direct(), people.inRoom())
+                .allMatch(kind -> Exchange.sum(kind).isWhole());
+        if (!whole) {
+            System.out.println("FAILURE: not every stanza has arrived once and in order");
+        }
+        return found && again && whole;
     }
 
     private void print(
-            BridgeTraffic traffic,
-            PeopleTraffic people,
-            InetSocketAddress dead,
-            @Nullable Leader after,
-            long elected,
-            boolean again) {
+            BridgeTraffic traffic, PeopleTraffic people, @Nullable Leader after, long elected, boolean again) {
+
         if (after != null) {
             events.add(new Event(millis(elected), after.node() + " is the leader of term " + after.term()));
         }
@@ -138,19 +140,21 @@ final class Failover {
         }
         Exchange.Sum bridges = Exchange.sum(traffic.exchanges());
         Exchange.Sum persons = Exchange.sum(people.exchanges());
-        long into = traffic.exchanges().stream()
-                .mapToLong(exchange -> exchange.lostInto(dead))
-                .sum();
+        long sentAgain =
+                traffic.bridges().values().stream().mapToLong(Bridge::sentAgain).sum();
+        long leftOut =
+                traffic.bridges().values().stream().mapToLong(Bridge::leftOut).sum();
         System.out.println("between call bridges: " + bridges.words());
-        System.out.println("  of the lost, written by a bridge to the dead node: " + into);
+        System.out.println("  not confirmed, and sent again over the other connection: " + sentAgain
+                + "; came again, and known by their ids: " + leftOut);
         System.out.println(
                 "from person to person: " + Exchange.sum(people.direct()).words());
         System.out.println(
                 "in the room of these people: " + Exchange.sum(people.inRoom()).words());
-        people.exchanges().stream()
+        all(traffic, people)
                 .filter(exchange -> exchange.lost() > 0)
                 .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
-        people.exchanges().stream()
+        all(traffic, people)
                 .filter(exchange -> exchange.disordered() > 0)
                 .forEach(exchange -> System.out.println("  out of order or twice from " + exchange.lastDisorder()));
         System.out.printf(
@@ -164,14 +168,15 @@ final class Failover {
                 writes.count(), lostWrites, differences[0]);
         writes.clean();
         System.out.printf(
-                "result leader_ms=%d exchange_ms=%d sent=%d delivered=%d returned=%d lost=%d lost_into_dead=%d disordered=%d people_sent=%d people_returned=%d people_lost=%d people_disordered=%d people_anew=%d people_left=%d commands=%d commands_lost=%d differences=%d%n",
+                "result leader_ms=%d exchange_ms=%d sent=%d delivered=%d returned=%d lost=%d sent_again=%d known_again=%d disordered=%d people_sent=%d people_returned=%d people_lost=%d people_disordered=%d people_anew=%d people_left=%d commands=%d commands_lost=%d differences=%d%n",
                 after == null ? -1 : millis(elected),
                 again ? millis(last) : -1,
                 bridges.sent(),
                 bridges.delivered(),
                 bridges.returned(),
-                bridges.lost() - into,
-                into,
+                bridges.lost(),
+                sentAgain,
+                leftOut,
                 bridges.disordered(),
                 persons.sent(),
                 persons.returned(),
@@ -182,6 +187,10 @@ final class Failover {
                 writes.count(),
                 lostWrites,
                 differences[0]);
+    }
+
+    private static Stream<Exchange> all(BridgeTraffic traffic, PeopleTraffic people) {
+        return Stream.concat(traffic.exchanges().stream(), people.exchanges().stream());
     }
 
     private void event(String text) {

@@ -1,0 +1,41 @@
+package org.trestle.deploy.bridge;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Messages that a bridge had lately: what a node had written in the moment of its death comes again, with the same id. Any thread. */
+final class Repeats {
+    private static final int REMEMBERED = 4_096;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Set<List<String>> had = new LinkedHashSet<>();
+    private long count;
+
+    boolean isNew(String from, String id) {
+        lock.lock();
+        try {
+            if (!had.add(List.of(from, id))) {
+                count++;
+                return false;
+            }
+            if (had.size() > REMEMBERED) {
+                had.remove(had.iterator().next());
+            }
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** How many were not new. */
+    long count() {
+        lock.lock();
+        try {
+            return count;
+        } finally {
+            lock.unlock();
+        }
+    }
+}
