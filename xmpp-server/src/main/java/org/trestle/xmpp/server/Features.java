@@ -24,6 +24,8 @@ import org.trestle.xmpp.feature.jitsi.polls.Polls;
 import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStats;
 import org.trestle.xmpp.feature.last.LastFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
+import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
 import org.trestle.xmpp.feature.register.RegisterFeature;
@@ -63,6 +65,8 @@ public final class Features {
                 new RegisterFeature(),
                 new HostMetaFeature(),
                 rooms,
+                new SelfPingFeature(rooms),
+                new InvitationFeature(rooms),
                 new JitsiFeature(rooms, jitsi()));
     }
 

@@ -32,11 +32,7 @@ public final class MucFeature implements Feature {
 
     @Override
     public List<FeatureInfo> implemented() {
-        return List.of(
-                info(),
-                new FeatureInfo("XEP-0249", "Direct MUC Invitations", "1.2"),
-                new FeatureInfo("XEP-0410", "MUC Self-Ping (Schrödinger's Chat)", "1.1.0"),
-                new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1"));
+        return List.of(info(), new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1"));
     }
 
     @Override

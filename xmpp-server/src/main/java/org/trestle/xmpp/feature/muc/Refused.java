@@ -5,12 +5,12 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** A room does not do what it was asked. */
-final class Refused extends Exception {
+public final class Refused extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final transient StanzaError error;
 
-    Refused(Condition condition, String text) {
+    public Refused(Condition condition, String text) {
         this(StanzaError.of(condition, text));
     }
 
@@ -24,7 +24,7 @@ final class Refused extends Exception {
     }
 
     /** Throws it when {@code refused}. */
-    static void when(boolean refused, Condition condition, String text) throws Refused {
+    public static void when(boolean refused, Condition condition, String text) throws Refused {
         if (refused) {
             throw new Refused(condition, text);
         }
@@ -37,7 +37,7 @@ final class Refused extends Exception {
         }
     }
 
-    static <T> T without(@Nullable T value, Condition condition, String text) throws Refused {
+    public static <T> T without(@Nullable T value, Condition condition, String text) throws Refused {
         if (value == null) {
             throw new Refused(condition, text);
         }

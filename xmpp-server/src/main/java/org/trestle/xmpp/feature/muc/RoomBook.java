@@ -38,6 +38,7 @@ final class RoomBook {
     private final ReentrantLock reading = new ReentrantLock();
 
     private final List<RoomListener> listeners = new CopyOnWriteArrayList<>();
+    private final List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
     private volatile Function<String, @Nullable RoomRules> rules = domain -> null;
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
@@ -215,6 +216,14 @@ final class RoomBook {
 
     void listeners(Consumer<RoomListener> event) {
         listeners.forEach(event);
+    }
+
+    void extend(RoomExtension extension) {
+        extensions.add(extension);
+    }
+
+    List<RoomExtension> extensions() {
+        return extensions;
     }
 
     RoomLimits limits() {

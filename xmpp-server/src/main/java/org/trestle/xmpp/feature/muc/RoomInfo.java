@@ -15,16 +15,17 @@ import org.trestle.xmpp.xml.Element;
 final class RoomInfo {
     static final String INFO = "http://jabber.org/protocol/disco#info";
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
-    private static final String SELF_PING = Muc.NAMESPACE + "#self-ping-optimization";
+
     /** Rooms that a list has at most. */
     private static final int MOST = 200;
 
     private RoomInfo() {}
 
     /** {@code more}: features that its rules add. */
-    static Element service(List<String> more) {
+    static Element service(List<String> more, List<RoomExtension> extensions) {
         List<String> features = new ArrayList<>(List.of(INFO, ITEMS, Muc.NAMESPACE, "urn:xmpp:ping"));
         features.addAll(more);
+        extensions.forEach(each -> features.addAll(each.serviceFeatures()));
         return info("Rooms", features, null);
     }
 
@@ -52,7 +53,7 @@ final class RoomInfo {
         return given.isEmpty() ? live.address().local() : given;
     }
 
-    static Element room(LiveRoom live, RoomRules rules) throws Refused {
+    static Element room(LiveRoom live, RoomRules rules, List<RoomExtension> extensions) throws Refused {
         Room room = RoomEntry.room(live);
         RoomConfig config = room.config();
         Set<String> features = new TreeSet<>(List.of(
@@ -61,7 +62,6 @@ final class RoomInfo {
                 Muc.NAMESPACE,
                 Muc.STANZA_ID,
                 Muc.OCCUPANT_ID,
-                SELF_PING,
                 Muc.NAMESPACE + "#stable_id",
                 Registration.TYPE,
                 "urn:xmpp:ping",
@@ -78,6 +78,10 @@ final class RoomInfo {
                 field("changesubject", config.subjects() ? "1" : "0"),
                 field("maxhistoryfetch", Integer.toString(config.history()))));
         rules.fields(live.address()).forEach((name, value) -> fields.add(Field.result(name, List.of(value))));
+        for (RoomExtension each : extensions) {
+            features.addAll(each.features());
+            fields.addAll(each.fields(live.address()));
+        }
         Room.Subject subject = room.subject();
         if (subject != null) {
             Element said = org.trestle.xmpp.stanza.Payload.of(subject.content())

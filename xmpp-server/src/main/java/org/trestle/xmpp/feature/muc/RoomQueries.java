@@ -2,7 +2,6 @@ package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -64,7 +63,7 @@ final class RoomQueries {
 
     private void ofService(Iq iq, Element request, DomainJid to, Endpoint sender) throws Refused {
         if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.INFO)) {
-            answer(iq, sender, RoomInfo.service(book.rules(to.domain()).features()));
+            answer(iq, sender, RoomInfo.service(book.rules(to.domain()).features(), book.extensions()));
         } else if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.ITEMS)) {
             answer(iq, sender, RoomInfo.rooms(book.all(), to.domain()));
         } else if (request.is("ping", PING)) {
@@ -87,7 +86,7 @@ final class RoomQueries {
                     iq,
                     sender,
                     node == null || node.isEmpty()
-                            ? RoomInfo.room(live, book.rules(live))
+                            ? RoomInfo.room(live, book.rules(live), book.extensions())
                             : RoomInfo.node(node, names.of(live.address(), asker)));
         } else if (get && request.is("query", RoomInfo.ITEMS)) {
             answer(iq, sender, RoomInfo.occupants(live, sender.id()));
@@ -123,11 +122,25 @@ final class RoomQueries {
             work.changeForAll(
                     iq, sender, () -> owner.set(book.at(live.address()), request, asker), () -> answer(iq, sender));
         } else {
-            throw new Refused(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+            extension(iq, request).take(new RoomQuery(book, work, live.address(), iq, sender));
         }
     }
 
-    /** Requests and answers go from one to the other with their ids; who asks himself learns whether he is still here (XEP-0410). */
+    private RoomExtension extension(Iq iq, Element request) throws Refused {
+        return book.extensions().stream()
+                .filter(each -> each.wants(iq.type(), request))
+                .findFirst()
+                .orElseThrow(() -> new Refused(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
+    }
+
+    private boolean isConfirmed(Iq iq) {
+        return iq.isRequest()
+                && iq.children().size() == 1
+                && book.extensions().stream()
+                        .anyMatch(each -> each.confirms(iq.children().get(0)));
+    }
+
+    /** Requests and answers go from one to the other with their ids. */
     private void between(Iq iq, FullJid to, Endpoint sender) throws Refused {
         LiveRoom live = book.at(to.bareJid());
         Occupant own = live.with(sender.id());
@@ -139,14 +152,11 @@ final class RoomQueries {
         Occupant receiver = Refused.without(
                 live.called(to.resource()), Condition.ITEM_NOT_FOUND, "nobody in this room has this name");
         Refused.when(
-                !receiver.session().equals(own.session())
+                !receiver.nick().equals(own.nick())
                         && !book.rules(live).sees(live.address(), receiver.jid(), own.jid()),
                 Condition.ITEM_NOT_FOUND,
                 "nobody in this room has this name");
-        AtomicReference<Element> only = new AtomicReference<>();
-        iq.children().forEach(only::set);
-        Element request = only.get();
-        if (receiver.session().equals(own.session()) && iq.isRequest() && request != null && request.is("ping", PING)) {
+        if (receiver.nick().equals(own.nick()) && isConfirmed(iq)) {
             answer(iq, sender);
             return;
         }

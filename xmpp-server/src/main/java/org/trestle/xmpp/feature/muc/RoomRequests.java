@@ -146,6 +146,9 @@ final class RoomRequests {
     }
 
     private void message(Message message, Jid to, Endpoint sender) throws Refused {
+        for (RoomExtension each : book.extensions()) {
+            each.screen(message);
+        }
         if (message.isError()) {
             if (says(message)) {
                 leave(message, to, sender, new byte[0], List.of(307, 333));

@@ -153,20 +153,19 @@ final class RoomTalk {
         return more || !said.isEmpty() ? change.build() : null;
     }
 
-    private static Message invitation(LiveRoom live, Room room, Jid from, Element invite, Jid to) {
+    private Message invitation(LiveRoom live, Room room, Jid from, Element invite, Jid to) {
         Element.Builder forwarded =
                 Element.of("invite", Muc.USER).attribute("from", from.bare().toString());
         invite.children().forEach(forwarded::child);
         Element.Builder x = Element.of("x", Muc.USER).child(forwarded.build());
-        if (!room.config().password().isEmpty()) {
-            x.child("password", room.config().password());
+        String password =
+                room.config().password().isEmpty() ? null : room.config().password();
+        if (password != null) {
+            x.child("password", password);
         }
-        Element reason = invite.child("reason", Muc.USER);
-        Element direct = Element.of("x", "jabber:x:conference")
-                .attribute("jid", live.address().toString())
-                .attribute("reason", reason == null ? null : reason.text())
-                .build();
-        return Message.of(Message.Type.NORMAL, live.address(), to, x.build(), direct);
+        List<Element> content = new ArrayList<>(List.of(x.build()));
+        book.extensions().forEach(each -> content.addAll(each.invitation(live.address(), invite, password)));
+        return Message.of(Message.Type.NORMAL, live.address(), to, content.toArray(Element[]::new));
     }
 
     private static void decline(LiveRoom live, Message message, Element declined, List<Message> afterwards)

@@ -47,6 +47,10 @@ public final class Rooms {
         book.listen(listener);
     }
 
+    public void extend(RoomExtension extension) {
+        book.extend(extension);
+    }
+
     // What there is.
 
     public boolean exists(BareJid room) {

@@ -1,0 +1,45 @@
+package org.trestle.xmpp.feature.muc.invitation;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.RoomExtension;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/** XEP-0249: between clients these are messages like others; what a room passes on has the same words beside its own. */
+public final class InvitationFeature implements Feature, RoomExtension {
+
+    private final MucFeature muc;
+
+    /** {@code muc} is installed before. */
+    public InvitationFeature(MucFeature muc) {
+        this.muc = muc;
+    }
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0249", "Direct MUC Invitations", "1.2");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        muc.rooms().extend(this);
+    }
+
+    @Override
+    public List<Element> invitation(BareJid room, Element invite, @Nullable String password) {
+        Element reason = invite.child("reason", invite.namespace());
+        Element continued = invite.child("continue", invite.namespace());
+        return List.of(Element.of("x", "jabber:x:conference")
+                .attribute("jid", room.toString())
+                .attribute("reason", reason == null ? null : reason.text())
+                .attribute("password", password)
+                .attribute("continue", continued == null ? null : "true")
+                .attribute("thread", continued == null ? null : continued.attribute("thread"))
+                .build());
+    }
+}

@@ -1,0 +1,40 @@
+package org.trestle.xmpp.feature.muc.selfping;
+
+import java.util.List;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.RoomExtension;
+import org.trestle.xmpp.xml.Element;
+
+/** XEP-0410: who pings his own name is answered by the room, and not by one of his clients, which may be asleep. */
+public final class SelfPingFeature implements Feature, RoomExtension {
+
+    private final MucFeature muc;
+
+    /** {@code muc} is installed before. */
+    public SelfPingFeature(MucFeature muc) {
+        this.muc = muc;
+    }
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0410", "MUC Self-Ping (Schrödinger's Chat)", "1.1.0");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        muc.rooms().extend(this);
+    }
+
+    @Override
+    public List<String> features() {
+        return List.of("http://jabber.org/protocol/muc#self-ping-optimization");
+    }
+
+    @Override
+    public boolean confirms(Element request) {
+        return request.is("ping", "urn:xmpp:ping");
+    }
+}

@@ -1,0 +1,38 @@
+package org.trestle.xmpp.server;
+
+import static org.trestle.xmpp.server.RoomPeople.MUC;
+import static org.trestle.xmpp.server.RoomPeople.ROOM;
+
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** XEP-0410 and XEP-0249. */
+final class RoomExtensionsTest extends RoomScene {
+    @Test
+    void theRoomAnswersTheSelfPingOfEachClientUnderOneName() throws Exception {
+        assertHas("#self-ping-optimization", get(dave, INFO));
+        Peer phone = cluster.node(0).client("bob", "phone");
+        enters(phone, "bob");
+        assertDone(last(ask(phone, Iq.Type.GET, ROOM + "/bob", "<ping xmlns='urn:xmpp:ping'/>")));
+        bob.expectNothing();
+    }
+
+    @Test
+    void anInvitationReadsAsADirectOneWithAllThatIsNeededToFollowIt() throws Exception {
+        assertDone(setting("roomsecret", "sesame"));
+        sends(
+                alice,
+                Message.Type.NORMAL,
+                ROOM,
+                "<x xmlns='" + MUC + "#user'><invite to='" + dave.jid
+                        + "'><reason>come</reason><continue thread='t'/></invite></x>");
+        assertHas("jid='" + ROOM + "' reason='come' password='sesame' continue='true' thread='t'", dave.expect());
+    }
+
+    @Test
+    void whatNoExtensionWantsIsNotServed() throws Exception {
+        assertRefused(Condition.SERVICE_UNAVAILABLE, get(bob, "<query xmlns='urn:example:unknown'/>"));
+    }
+}
