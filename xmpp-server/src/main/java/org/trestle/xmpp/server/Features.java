@@ -26,6 +26,7 @@ import org.trestle.xmpp.feature.last.LastFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
 import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
+import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
 import org.trestle.xmpp.feature.register.RegisterFeature;
@@ -67,6 +68,7 @@ public final class Features {
                 rooms,
                 new SelfPingFeature(rooms),
                 new InvitationFeature(rooms),
+                new VCardFeature(rooms),
                 new JitsiFeature(rooms, jitsi()));
     }
 

@@ -50,6 +50,11 @@ final class RoomLimits {
         Refused.when(isFull(), Condition.RESOURCE_CONSTRAINT, "the server has no memory left for more people in rooms");
     }
 
+    /** For what rooms can do without: it must not be the reason why nobody gets in. */
+    void spare() throws Refused {
+        Refused.when(bytes.get() > most / 2, Condition.RESOURCE_CONSTRAINT, "the server has no memory left for this");
+    }
+
     static void presence(byte[] content) throws Refused {
         Refused.when(
                 content.length > PRESENCE_BYTES,

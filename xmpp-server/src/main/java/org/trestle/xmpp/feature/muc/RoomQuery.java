@@ -100,4 +100,14 @@ public final class RoomQuery {
         Change all = change.build();
         return all.ops().size() == 1 ? null : all;
     }
+
+    /** Refuses when what is left of the memory of rooms is needed for people. */
+    public void needsMemory() throws Refused {
+        book.limits().spare();
+    }
+
+    /** With this change all read again what the room says of itself (status 104). */
+    public void reconfigured(Change.Builder change) {
+        book.tell(change, book.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
+    }
 }

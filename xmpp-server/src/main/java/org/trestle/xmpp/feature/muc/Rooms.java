@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
@@ -49,6 +50,11 @@ public final class Rooms {
 
     public void extend(RoomExtension extension) {
         book.extend(extension);
+    }
+
+    /** The rows of this table of {@link #BELONGINGS} are large: they count towards what rooms may take at once, not only now and then. */
+    public Subscription count(String table) {
+        return tables.watch(table, book.limits()::changed);
     }
 
     // What there is.

@@ -1,0 +1,37 @@
+package org.trestle.xmpp.feature.muc.vcard;
+
+import java.util.List;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.muc.MucFeature;
+
+/** XEP-0486. Of XEP-0054 the vCards of rooms, not those of accounts; of XEP-0153 the hash, not a presence of the room. */
+public final class VCardFeature implements Feature {
+
+    private final MucFeature muc;
+
+    /** {@code muc} is installed before. */
+    public VCardFeature(MucFeature muc) {
+        this.muc = muc;
+    }
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0486", "MUC Avatars", "0.1.0");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        context.untilClosed(muc.rooms().count(VCards.TABLE));
+        muc.rooms().extend(new VCards(context.site().cluster().tables()));
+    }
+
+    @Override
+    public List<FeatureInfo> implemented() {
+        return List.of(
+                info(),
+                new FeatureInfo("XEP-0054", "vcard-temp", "1.3.0", FeatureInfo.State.PARTIAL, "0.1"),
+                new FeatureInfo("XEP-0153", "vCard-Based Avatars", "1.1.1", FeatureInfo.State.PARTIAL, "0.1"));
+    }
+}
