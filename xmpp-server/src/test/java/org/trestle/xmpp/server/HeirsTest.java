@@ -250,11 +250,16 @@ final class HeirsTest {
         Row late = cluster.node(1).tables.rows("room-events").stream()
                 .max(Comparator.comparingLong(Row::version))
                 .orElseThrow();
-        Change change = Change.of().put(late.table(), late.key(), late.value()).build();
+        Change change =
+                Change.of().put(late.table(), late.key() + "2", late.value()).build();
         cluster.node(1).tables.commit(change).toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
         bob.expectNothing();
         again.message(Message.Type.GROUPCHAT, ROOM, "2");
         bob.expectMessage("2");
+        bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/bob"), RoomPeople.x()));
+        assertEquals(
+                List.of("1", "2"),
+                RoomScene.words(RoomScene.upTo(bob, each -> each.content().mentions("<subject"))));
     }
 
     /** What was sent to her there is not lost with it, and comes before what is sent to her here. */

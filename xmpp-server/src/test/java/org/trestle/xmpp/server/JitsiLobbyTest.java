@@ -330,4 +330,16 @@ final class JitsiLobbyTest {
                 error(carol).children().get(0).name(),
                 "the other meeting has none");
     }
+
+    @Test
+    void whoWaitsDoesNotReadLaterWhatOthersSaidToTheModerators() throws Exception {
+        sets(field("membersonly", "true"));
+        wait(bob);
+        RoomScene.reads(bob.message(Message.Type.GROUPCHAT, LOBBY.toString(), "it is me"), "it is me");
+        RoomScene.reads(alice.message(Message.Type.GROUPCHAT, LOBBY.toString(), "one moment"), "one moment");
+        enter(carol, LOBBY, nick(carol));
+        assertEquals(
+                List.of("one moment"),
+                RoomScene.words(RoomScene.upTo(carol, each -> each.content().mentions("<subject"))));
+    }
 }

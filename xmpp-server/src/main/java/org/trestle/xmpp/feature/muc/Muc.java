@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -70,6 +71,14 @@ final class Muc {
             at += part.length;
         }
         return Payload.of(all);
+    }
+
+    /** When the room got it; {@code at} in ms. */
+    static Element delay(Jid room, long at) {
+        return Element.of("delay", DELAY)
+                .attribute("from", room.toString())
+                .attribute("stamp", Instant.ofEpochMilli(at).toString())
+                .build();
     }
 
     static Element occupantId(String id) {

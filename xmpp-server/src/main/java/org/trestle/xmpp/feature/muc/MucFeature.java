@@ -42,7 +42,7 @@ public final class MucFeature implements Feature {
         Timers timers = context.site().timers();
         RoomServices services =
                 new RoomServices(cluster.tables(), context.site().domains());
-        RoomBook book = new RoomBook(cluster.tables());
+        RoomBook book = new RoomBook(cluster.tables(), timers);
         RoomVoice voice = new RoomVoice(
                 book, context.site().endpoints(), context.route(), new RoomPace(timers::nanos, Runnable::run));
         RoomWork work = new RoomWork(

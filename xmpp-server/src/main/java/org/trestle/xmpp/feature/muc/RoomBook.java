@@ -18,6 +18,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
@@ -27,12 +28,13 @@ import org.trestle.xmpp.jid.BareJid;
 final class RoomBook {
     static final String ROOMS = "rooms";
     static final String OCCUPANTS = "room-occupants";
-    private static final String EVENTS = "room-events";
+    static final String EVENTS = "room-events";
 
     /** The place of what no newcomer reads. */
-    private static final String PASSING = "-";
+    static final String PASSING = "-";
 
     private final Tables tables;
+    private final Unsaid unsaid;
     private final RoomLimits limits = new RoomLimits();
     /** What is read at the start and what the log brings take turns. */
     private final ReentrantLock reading = new ReentrantLock();
@@ -43,8 +45,9 @@ final class RoomBook {
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
 
-    RoomBook(Tables tables) {
+    RoomBook(Tables tables, Timers timers) {
         this.tables = tables;
+        this.unsaid = new Unsaid(tables, timers);
     }
 
     /** {@code told} gets the events of each entry, on the thread that applies the log, when the room is as they say. */
@@ -68,6 +71,11 @@ final class RoomBook {
                                         ? new LiveRoom(BareJid.of(before(after.key())))
                                         : known,
                                 after);
+                        if (known != null && !after.key().endsWith("/" + PASSING)) {
+                            unsaid.judge(known, after);
+                        }
+                    } else {
+                        unsaid.gone(key(before, after));
                     }
                 }));
         tables.rows(ROOMS).forEach(row -> room(row.key()));
@@ -303,31 +311,23 @@ final class RoomBook {
         change.put(EVENTS, live.address() + "/" + PASSING, RoomEvent.encode(events));
     }
 
-    /**
-     * A message. What is {@code read} by newcomers is kept for them as long as there is memory, and the oldest one goes for it.
-     */
-    void say(Change.Builder change, LiveRoom live, RoomEvent.Said said, boolean read) {
-        if (!read) {
-            tell(change, live, List.of(said));
-            return;
-        }
+    /** A message that is kept for newcomers as long as there is memory; the oldest one goes for it. */
+    void say(Change.Builder change, LiveRoom live, Kept said) {
         Room room = live.room();
         int kept = room == null || limits.isFull() ? 0 : room.config().history();
         String place = kept == 0
                 ? PASSING
                 : Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
-        change.put(EVENTS, live.address() + "/" + place, RoomEvent.encode(List.of(said)));
+        change.put(EVENTS, live.address() + "/" + place, said.encode());
         live.surplus(kept).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
     }
 
-    /** What newcomers read, the oldest first. */
+    /** The messages that are kept, in no order; for a while some more than newcomers read. */
     List<Row> history(LiveRoom live) {
+        Set<String> unheard = unsaid.keys(); // first: a key leaves these only after its row has gone
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
-        rows.removeIf(row -> row.key().endsWith("/" + PASSING));
-        rows.sort(Comparator.comparingLong(Row::version));
-        Room room = live.room();
-        int kept = room == null ? 0 : room.config().history();
-        return rows.subList(Math.max(0, rows.size() - kept), rows.size());
+        rows.removeIf(row -> row.key().endsWith("/" + PASSING) || unheard.contains(row.key()));
+        return rows;
     }
 
     /** The last events of rooms that are gone, and what was written down for one while it ended. */

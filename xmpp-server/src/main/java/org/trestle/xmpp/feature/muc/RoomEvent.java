@@ -67,22 +67,27 @@ sealed interface RoomEvent {
     ByteFormat FORMAT = new ByteFormat(1);
 
     static byte[] encode(List<RoomEvent> events) {
-        return FORMAT.write(out -> {
-            out.writeInt(events.size());
-            for (RoomEvent event : events) {
-                write(event, out);
-            }
-        });
+        return FORMAT.write(out -> writeAll(events, out));
     }
 
+    /** What a row has behind its events is not looked at, see {@link Kept}. */
     static List<RoomEvent> decode(byte[] row) {
-        return FORMAT.read(row, in -> {
-            List<RoomEvent> events = new ArrayList<>();
-            for (int count = in.readInt(); count > 0; count--) {
-                events.add(read(in));
-            }
-            return events;
-        });
+        return FORMAT.read(row, RoomEvent::readAll);
+    }
+
+    static void writeAll(List<RoomEvent> events, DataOutputStream out) throws IOException {
+        out.writeInt(events.size());
+        for (RoomEvent event : events) {
+            write(event, out);
+        }
+    }
+
+    static List<RoomEvent> readAll(DataInputStream in) throws IOException {
+        List<RoomEvent> events = new ArrayList<>();
+        for (int count = in.readInt(); count > 0; count--) {
+            events.add(read(in));
+        }
+        return events;
     }
 
     private static void write(RoomEvent event, DataOutputStream out) throws IOException {

@@ -1,16 +1,21 @@
 package org.trestle.xmpp.feature.muc;
 
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
 /** What was said in a room, as its readers get it (XEP-0045 7.2.13). */
 final class RoomHistory {
+    /** A message at its place in the log. */
+    private record Entry(String key, long version, Kept kept) {}
+
     private final RoomBook book;
 
     RoomHistory(RoomBook book) {
@@ -37,23 +42,50 @@ final class RoomHistory {
                 Muc.with(said.content(), added.toArray(Element[]::new)));
     }
 
+    /** The oldest first. */
+    private List<Entry> all(LiveRoom live) {
+        List<Entry> all = new ArrayList<>();
+        for (Row row : book.history(live)) {
+            all.add(new Entry(row.key(), row.version(), Kept.decode(row.value())));
+        }
+        all.sort(Comparator.comparingLong(Entry::version));
+        return all;
+    }
+
+    /** Of the last ones those that he would be told of if they were said now. */
+    private List<Entry> readBy(LiveRoom live, Jid reader) {
+        Room room = live.room();
+        RoomRules rules = book.rules(live);
+        List<Entry> all = all(live);
+        return all.stream()
+                .skip(Math.max(0, all.size() - (room == null ? 0 : room.config().history())))
+                .filter(each -> sees(rules, live.address(), reader, each.kept()))
+                .toList();
+    }
+
+    private static boolean sees(RoomRules rules, BareJid room, Jid reader, Kept kept) {
+        if (rules.equals(RoomRules.USUAL) || kept.said().nick().isEmpty()) {
+            return true;
+        }
+        Jid sender = kept.sender().isEmpty() ? room : Jid.of(kept.sender()); // unknown: nobody of any rank
+        return sender.equals(reader) || rules.sees(room, reader, sender);
+    }
+
     /** What a newcomer reads, the oldest first. */
     List<Stanza> since(LiveRoom live, Occupant to, HistoryRequest wanted) {
         List<Stanza> last = new ArrayList<>();
-        List<Row> rows = book.history(live);
+        List<Entry> all = wanted.stanzas() == 0 || wanted.chars() == 0 ? List.of() : readBy(live, to.jid());
         int chars = 0;
-        for (int i = rows.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
-            if (RoomEvent.decode(rows.get(i).value()).get(0) instanceof Said said) {
-                chars += said.content().length;
-                if (said.at() < wanted.since() || chars > wanted.chars()) {
-                    break;
-                }
-                Element delay = Element.of("delay", Muc.DELAY)
-                        .attribute("from", live.address().toString())
-                        .attribute("stamp", Instant.ofEpochMilli(said.at()).toString())
-                        .build();
-                last.add(0, message(live, said, rows.get(i).version(), delay).withTo(to.jid()));
+        for (int i = all.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
+            Entry entry = all.get(i);
+            Said said = entry.kept().said();
+            Message message = message(live, said, entry.version(), Muc.delay(live.address(), said.at()))
+                    .withTo(to.jid());
+            chars += said.content().length;
+            if (said.at() < wanted.since() || chars > wanted.chars()) {
+                break;
             }
+            last.add(0, message);
         }
         return last;
     }

@@ -57,10 +57,16 @@ final class RoomTalk {
                     sender.role() != Role.MODERATOR && !room.config().subjects(),
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
+            book.put(change, live, sender, sender.version()); // only while he is what he is now
             book.put(change, live, room.with(new Room.Subject(sender.nick(), content, now)));
             book.tell(change, live, List.of(said)); // newcomers get the last one, behind what was said
+        } else if (isRead(message.content())) {
+            book.say(
+                    change,
+                    live,
+                    new Kept(said, sender.jid().toString(), room.config().open()));
         } else {
-            book.say(change, live, said, isRead(message.content()));
+            book.tell(change, live, List.of(said));
         }
         return change.build();
     }

@@ -1,0 +1,90 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.RoomPeople.ROOM;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.stanza.Message;
+
+/** Later readers get what those in the room were told, and nothing else. */
+final class RoomHistoryTest extends RoomScene {
+    private static final String EVENTS = "room-events";
+
+    /** Bob's node does not know yet that he has lost his role. */
+    private void bobSendsTooLate(String xml) throws Exception {
+        cluster.log().lag(cluster.node(1).id, true);
+        Row seat = Objects.requireNonNull(cluster.node(0).tables.get("room-occupants", ROOM + "/bob"));
+        commit(Change.of().delete(seat.table(), seat.key()));
+        reads(sends(bob, Message.Type.GROUPCHAT, ROOM, xml), "<not-acceptable");
+        cluster.log().lag(cluster.node(1).id, false);
+    }
+
+    private void commit(Change.Builder change) throws Exception {
+        cluster.node(0)
+                .tables
+                .commit(change.build())
+                .toCompletableFuture()
+                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private List<Row> rowsWith(String text) {
+        return cluster.node(0).tables.rows(EVENTS).stream()
+                .filter(row -> new String(row.value(), StandardCharsets.ISO_8859_1).contains(text))
+                .toList();
+    }
+
+    @Test
+    void whatWasRefusedWhenItsTurnCameIsHiddenAndDeleted() throws Exception {
+        says(bob, "in time");
+        bobSendsTooLate("<body>too late</body>");
+        assertEquals(List.of("in time"), words(enters(dave, "dave")));
+        cluster.timers.advance(Duration.ofMillis(1));
+        cluster.settleAll();
+        assertEquals(List.of(), rowsWith("too late"));
+        assertEquals(1, rowsWith("in time").size());
+    }
+
+    @Test
+    void aSubjectThatComesTooLateIsNotTheRooms() throws Exception {
+        assertDone(setting("changesubject", "1"));
+        bobSendsTooLate("<subject>too late</subject>");
+        assertLacks("too late", last(enters(dave, "dave")));
+    }
+
+    /** As from a backup. */
+    @Test
+    void whatComesAllAtOnceStaysThoughItsSenderHasGone() throws Exception {
+        for (String each : List.of("a", "b", "c", "d")) {
+            says(bob, each);
+            cluster.timers.advance(Duration.ofMillis(1));
+        }
+        assertDone(set(alice, admin("<item nick='bob' role='none'/>")));
+        Change.Builder again = Change.of();
+        cluster.node(0).tables.rows(EVENTS).forEach(row -> again.put(EVENTS, row.key(), row.value()));
+        commit(again);
+        assertEquals(4, words(enters(dave, "dave")).size());
+    }
+
+    @Test
+    void aRowThatEndsAfterItsEventIsRead() throws Exception {
+        byte[] row = new ByteFormat(1).write(out -> {
+            out.writeInt(1);
+            out.writeByte(0);
+            for (String each : List.of("eve", "session", "occupant", "id", "en")) {
+                out.writeUTF(each);
+            }
+            out.writeLong(0);
+            ByteFormat.bytes(out, Peer.body("old").bytes());
+        });
+        commit(Change.of().put(EVENTS, ROOM + "/old", row).delete(EVENTS, ROOM + "/-"));
+        assertEquals(List.of("old"), words(enters(dave, "dave")));
+    }
+}
