@@ -24,6 +24,7 @@ import org.trestle.xmpp.feature.jitsi.polls.Polls;
 import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStats;
 import org.trestle.xmpp.feature.last.LastFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
 import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
 import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
 import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
@@ -69,6 +70,7 @@ public final class Features {
                 new SelfPingFeature(rooms),
                 new InvitationFeature(rooms),
                 new VCardFeature(rooms),
+                new ArchiveFeature(rooms),
                 new JitsiFeature(rooms, jitsi()));
     }
 

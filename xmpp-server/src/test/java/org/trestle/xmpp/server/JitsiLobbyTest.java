@@ -341,5 +341,17 @@ final class JitsiLobbyTest {
         assertEquals(
                 List.of("one moment"),
                 RoomScene.words(RoomScene.upTo(carol, each -> each.content().mentions("<subject"))));
+        assertEquals(List.of("one moment"), RoomScene.words(RoomScene.archive(carol, LOBBY.toString(), "")));
+        assertEquals(
+                List.of("it is me", "one moment"), RoomScene.words(RoomScene.archive(alice, LOBBY.toString(), "")));
+    }
+
+    @Test
+    void nobodyReadsAMeetingFromOutsideOrLearnsThatThereIsOne() throws Exception {
+        for (BareJid each : List.of(ROOM, Conference.room("none"))) {
+            RoomScene.assertRefused(
+                    Condition.FORBIDDEN,
+                    RoomScene.archive(bob, each.toString(), "").get(0));
+        }
     }
 }

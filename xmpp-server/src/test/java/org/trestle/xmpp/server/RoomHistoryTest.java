@@ -13,6 +13,7 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
 
 /** Later readers get what those in the room were told, and nothing else. */
 final class RoomHistoryTest extends RoomScene {
@@ -46,6 +47,7 @@ final class RoomHistoryTest extends RoomScene {
         says(bob, "in time");
         bobSendsTooLate("<body>too late</body>");
         assertEquals(List.of("in time"), words(enters(dave, "dave")));
+        assertEquals(List.of("in time"), words(archive(alice, ROOM, "")));
         cluster.timers.advance(Duration.ofMillis(1));
         cluster.settleAll();
         assertEquals(List.of(), rowsWith("too late"));
@@ -70,7 +72,10 @@ final class RoomHistoryTest extends RoomScene {
         Change.Builder again = Change.of();
         cluster.node(0).tables.rows(EVENTS).forEach(row -> again.put(EVENTS, row.key(), row.value()));
         commit(again);
-        assertEquals(4, words(enters(dave, "dave")).size());
+        List<Stanza> read = enters(dave, "dave");
+        assertEquals(List.of("a", "b", "c", "d"), words(read));
+        String c = stanzaId(read.get(read.size() - 3));
+        assertEquals(List.of("d"), words(archive(dave, ROOM, page("<after>" + c + "</after>"))));
     }
 
     @Test

@@ -112,6 +112,18 @@ abstract class RoomScene {
         return upTo(enter(who, nick, more), each -> each.content().mentions("<subject"));
     }
 
+    /** The results of a query of the archive, and the answer. */
+    static List<Stanza> archive(Peer who, String room, String query) throws Exception {
+        return ask(who, Iq.Type.SET, room, "<query xmlns='urn:xmpp:mam:2' queryid='a&amp;b'>" + query + "</query>")
+                .stream()
+                .filter(each -> each instanceof Iq || each.child("result", "urn:xmpp:mam:2") != null)
+                .toList();
+    }
+
+    static String page(String which) {
+        return "<set xmlns='http://jabber.org/protocol/rsm'>" + which + "</set>";
+    }
+
     /** The words in these, also those that are forwarded. */
     static List<String> words(List<Stanza> all) {
         Pattern body = Pattern.compile("<body>(.*?)</body>");

@@ -1,8 +1,11 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
@@ -14,7 +17,7 @@ import org.trestle.xmpp.xml.Element;
 /** What was said in a room, as its readers get it (XEP-0045 7.2.13). */
 final class RoomHistory {
     /** A message at its place in the log. */
-    private record Entry(String key, long version, Kept kept) {}
+    private record Entry(String key, long version, String id, Kept kept) {}
 
     private final RoomBook book;
 
@@ -24,10 +27,18 @@ final class RoomHistory {
 
     /** Without a receiver. {@code version}: its place in the log; {@code more} stands at its end. */
     static Message message(LiveRoom live, Said said, long version, Element... more) {
+        return message(live, said, id(version), more);
+    }
+
+    private static String id(long version) {
+        return Long.toString(version, Character.MAX_RADIX);
+    }
+
+    private static Message message(LiveRoom live, Said said, String id, Element... more) {
         List<Element> added = new ArrayList<>();
         added.add(Element.of("stanza-id", Muc.STANZA_ID)
                 .attribute("by", live.address().toString())
-                .attribute("id", Long.toString(version, Character.MAX_RADIX))
+                .attribute("id", id)
                 .build());
         if (!said.occupant().isEmpty()) {
             added.add(Muc.occupantId(said.occupant()));
@@ -45,10 +56,18 @@ final class RoomHistory {
     /** The oldest first. */
     private List<Entry> all(LiveRoom live) {
         List<Entry> all = new ArrayList<>();
-        for (Row row : book.history(live)) {
-            all.add(new Entry(row.key(), row.version(), Kept.decode(row.value())));
+        List<Row> rows = book.history(live);
+        Map<Long, Integer> atPlace = new HashMap<>();
+        rows.forEach(row -> atPlace.merge(row.version(), 1, Integer::sum));
+        for (Row row : rows) {
+            // What comes from a backup has one place in the log for all of it.
+            boolean shared = atPlace.getOrDefault(row.version(), 0) > 1;
+            String id =
+                    id(row.version()) + (shared ? row.key().substring(row.key().indexOf('/')) : "");
+            all.add(new Entry(row.key(), row.version(), id, Kept.decode(row.value())));
         }
-        all.sort(Comparator.comparingLong(Entry::version));
+        all.sort(Comparator.comparingLong(Entry::version)
+                .thenComparingLong(each -> each.kept().said().at()));
         return all;
     }
 
@@ -79,7 +98,7 @@ final class RoomHistory {
         for (int i = all.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
             Entry entry = all.get(i);
             Said said = entry.kept().said();
-            Message message = message(live, said, entry.version(), Muc.delay(live.address(), said.at()))
+            Message message = message(live, said, entry.id(), Muc.delay(live.address(), said.at()))
                     .withTo(to.jid());
             chars += said.content().length;
             if (said.at() < wanted.since() || chars > wanted.chars()) {
@@ -88,5 +107,27 @@ final class RoomHistory {
             last.add(0, message);
         }
         return last;
+    }
+
+    /** The oldest first. Who was anonymous when he spoke stays so, except for a reader who {@code moderates}. */
+    List<Archived> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
+        return readBy(live, reader).stream()
+                .map(each -> archived(
+                        live,
+                        each,
+                        moderates || (room.config().open() && each.kept().open())))
+                .toList();
+    }
+
+    private static Archived archived(LiveRoom live, Entry entry, boolean named) {
+        Said said = entry.kept().said();
+        String sender = entry.kept().sender();
+        Instant at = Instant.ofEpochMilli(said.at());
+        if (!named || sender.isEmpty()) {
+            return new Archived(entry.id(), at, null, message(live, said, entry.id()));
+        }
+        Element who =
+                Muc.user(Element.of("item", Muc.USER).attribute("jid", sender).build(), List.of(), null);
+        return new Archived(entry.id(), at, Jid.of(sender), message(live, said, entry.id(), who));
     }
 }

@@ -76,6 +76,22 @@ public final class RoomQuery {
         return RoomEntry.room(live);
     }
 
+    /** What the asker would read by entering, the oldest first; refused when it takes more than his address to get in. */
+    public List<Archived> history() throws Refused {
+        Room known = known();
+        Occupant inside = occupant();
+        Affiliation affiliation = known.affiliation(asker());
+        boolean free = affiliation == Affiliation.OWNER
+                || (!known.locked() && known.config().password().isEmpty());
+        boolean getsIn = inside != null || (free && !book.hasRules(room.domain()));
+        Refused.when(
+                !getsIn || !known.admits(asker()),
+                Condition.FORBIDDEN,
+                "only those who get into this room read what was said in it");
+        boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
+        return new RoomHistory(book).archive(book.at(room), known, asker(), moderates);
+    }
+
     /** Answers without a change. */
     public void read(Reading reading) {
         List<Stanza> answers = new ArrayList<>();

@@ -1,0 +1,150 @@
+package org.trestle.xmpp.feature.muc.archive;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.muc.Archived;
+import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.Page;
+import org.trestle.xmpp.feature.muc.Refused;
+import org.trestle.xmpp.feature.muc.RoomExtension;
+import org.trestle.xmpp.feature.muc.RoomQuery;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.XmlBytes;
+
+/**
+ * XEP-0313 over the history that rooms keep for newcomers. Accounts have no archives, changes of the subject are in none, and ids are
+ * places in the log, which can be guessed.
+ */
+public final class ArchiveFeature implements Feature, RoomExtension {
+    static final String NAMESPACE = "urn:xmpp:mam:2";
+
+    /** A page is written at once, and must fit into what a session keeps for its client. */
+    private static final int PAGE_BYTES = 512 << 10;
+
+    /** It is repeated in each result. */
+    private static final int QUERY_ID_CHARS = 1024;
+
+    private final MucFeature muc;
+
+    /** {@code muc} is installed before. */
+    public ArchiveFeature(MucFeature muc) {
+        this.muc = muc;
+    }
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0313", "Message Archive Management", "1.1.3", FeatureInfo.State.PARTIAL, "0.1");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        muc.rooms().extend(this);
+    }
+
+    @Override
+    public List<FeatureInfo> implemented() {
+        return List.of(info(), new FeatureInfo("XEP-0059", "Result Set Management", "1.0"));
+    }
+
+    @Override
+    public List<String> features() {
+        return List.of(NAMESPACE, NAMESPACE + "#extended", Page.NAMESPACE);
+    }
+
+    @Override
+    public boolean wants(Iq.Type type, Element request) {
+        return request.is("query", NAMESPACE) || (type == Iq.Type.GET && request.is("metadata", NAMESPACE));
+    }
+
+    @Override
+    public void take(RoomQuery query) throws Refused {
+        Iq iq = query.iq();
+        Refused.when(query.request().attribute("node") != null, Condition.ITEM_NOT_FOUND, "a room has one archive");
+        if (iq.type() == Iq.Type.SET) {
+            query.read(() -> results(query));
+        } else if (query.request().is("metadata", NAMESPACE)) {
+            query.read(() -> List.of(iq.result(metadata(query.history()))));
+        } else {
+            query.read(() -> List.of(iq.result(
+                    Element.of("query", NAMESPACE).child(Filter.form()).build())));
+        }
+    }
+
+    private static List<Stanza> results(RoomQuery query) throws Refused {
+        Element request = query.request();
+        String queryId = request.attribute("queryid");
+        Refused.when(
+                queryId != null && queryId.length() > QUERY_ID_CHARS, Condition.NOT_ACCEPTABLE, "queryid is too long");
+        List<Archived> all = query.history();
+        Page<Archived> page = Page.of(request, all, Filter.of(request, all), Archived::id);
+        while (page.items().size() > 1 && bytes(page) > PAGE_BYTES) {
+            page = page.atMost(page.items().size() - 1);
+        }
+        List<Stanza> answers = new ArrayList<>();
+        for (Archived each : page.items()) {
+            answers.add(
+                    new Message(Message.Type.NORMAL, query.asker(), query.room(), null, null, result(each, queryId)));
+        }
+        if (request.child("flip-page", NAMESPACE) != null) {
+            Collections.reverse(answers);
+        }
+        Element fin = Element.of("fin", NAMESPACE)
+                .attribute("complete", page.isLast() ? "true" : null)
+                .child(page.set())
+                .build();
+        answers.add(query.iq().result(fin));
+        return answers;
+    }
+
+    private static int bytes(Page<Archived> page) {
+        return page.items().stream()
+                .mapToInt(each -> each.message().payload().length)
+                .sum();
+    }
+
+    /** The message in its wrapping (XEP-0297), byte for byte as it is. */
+    private static Payload result(Archived kept, @Nullable String queryId) {
+
+        ByteBuf out = Unpooled.buffer(kept.message().payload().length + 512);
+        ByteBufUtil.writeAscii(out, "<result xmlns='" + NAMESPACE + "' id='" + kept.id() + "'");
+        if (queryId != null) {
+            ByteBufUtil.writeAscii(out, " queryid=");
+            XmlBytes value = XmlBytes.begin();
+            value.quoted(out, queryId);
+            value.flush(out);
+        }
+        ByteBufUtil.writeAscii(out, "><forwarded xmlns='urn:xmpp:forward:0'>");
+        ByteBufUtil.writeAscii(out, "<delay xmlns='urn:xmpp:delay' stamp='" + kept.at() + "'/>");
+        kept.message().encodeAlone(out);
+        ByteBufUtil.writeAscii(out, "</forwarded></result>");
+        return Payload.of(ByteBufUtil.getBytes(out));
+    }
+
+    private static Element metadata(List<Archived> all) {
+        Element.Builder metadata = Element.of("metadata", NAMESPACE);
+        if (!all.isEmpty()) {
+            metadata.child(edge("start", all.get(0))).child(edge("end", all.get(all.size() - 1)));
+        }
+        return metadata.build();
+    }
+
+    private static Element edge(String name, Archived kept) {
+        return Element.of(name, NAMESPACE)
+                .attribute("id", kept.id())
+                .attribute("timestamp", kept.at().toString())
+                .build();
+    }
+}

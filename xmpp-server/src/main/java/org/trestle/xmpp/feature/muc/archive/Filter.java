@@ -1,0 +1,116 @@
+package org.trestle.xmpp.feature.muc.archive;
+
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.Archived;
+import org.trestle.xmpp.feature.muc.Page;
+import org.trestle.xmpp.feature.muc.Refused;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.form.Field.Kind;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** Which messages a query is about (XEP-0313 4.1). */
+final class Filter {
+    private static final String VALIDATE = "http://jabber.org/protocol/xdata-validate";
+
+    private Filter() {}
+
+    /** What can be asked for. */
+    static Element form() {
+        List<Field> fields = new ArrayList<>(List.of(Field.of(Kind.JID_SINGLE, "with", null)));
+        List.of("start", "end", "before-id", "after-id")
+                .forEach(name -> fields.add(Field.of(Kind.TEXT_SINGLE, name, null)));
+        Element.Builder form = Element.of("x", DataForm.NAMESPACE).attribute("type", "form");
+        DataForm.of(DataForm.Type.FORM, ArchiveFeature.NAMESPACE, null, null, fields)
+                .element()
+                .children()
+                .forEach(form::child);
+        Element any = Element.of("validate", VALIDATE)
+                .attribute("datatype", "xs:string")
+                .child("open")
+                .build();
+        Element ids = Element.of("field", DataForm.NAMESPACE)
+                .attribute("type", Kind.LIST_MULTI.word())
+                .attribute("var", "ids")
+                .child(any)
+                .build();
+        return form.child(ids).build();
+    }
+
+    static Predicate<Archived> of(Element query, List<Archived> all) throws Refused {
+        Element x = query.child("x", DataForm.NAMESPACE);
+        if (x == null) {
+            return each -> true;
+        }
+        DataForm form = Refused.without(DataForm.read(x), Condition.BAD_REQUEST, "this is no form");
+        List<String> ids = all.stream().map(Archived::id).toList();
+        Map<String, Predicate<Archived>> conditions = new HashMap<>();
+        for (Field field : form.fields()) {
+            if (!field.values().isEmpty() && !field.values().get(0).isEmpty()) {
+                Refused.when(
+                        conditions.put(field.var(), condition(field, ids)) != null,
+                        Condition.BAD_REQUEST,
+                        "a form has each field once");
+            }
+        }
+        return each -> conditions.values().stream().allMatch(condition -> condition.test(each));
+    }
+
+    private static Predicate<Archived> condition(Field field, List<String> ids) throws Refused {
+        String value = field.values().get(0);
+        return switch (field.var()) {
+            case DataForm.FORM_TYPE -> {
+                Refused.when(!value.equals(ArchiveFeature.NAMESPACE), Condition.BAD_REQUEST, "this is another form");
+                yield each -> true;
+            }
+            case "with" -> from(Refused.without(Jid.parse(value), Condition.JID_MALFORMED, "with is an address"));
+            case "start" -> between(time(value), Instant.MAX);
+            case "end" -> between(Instant.MIN, time(value));
+            case "before-id" -> among(ids.subList(0, Page.place(ids, value)));
+            case "after-id" -> among(ids.subList(Page.place(ids, value) + 1, ids.size()));
+            case "ids" -> {
+                for (String id : field.values()) {
+                    Page.place(ids, id);
+                }
+                yield among(field.values());
+            }
+            default -> throw new Refused(Condition.FEATURE_NOT_IMPLEMENTED, "the archive's form has no such field");
+        };
+    }
+
+    private static Predicate<Archived> among(List<String> ids) {
+        Set<String> wanted = Set.copyOf(ids);
+        return each -> wanted.contains(each.id());
+    }
+
+    private static Predicate<Archived> between(Instant start, Instant end) {
+        return each -> !each.at().isBefore(start) && !each.at().isAfter(end);
+    }
+
+    /** By his address in the room, or by his real one as far as the reader may know it. */
+    private static Predicate<Archived> from(Jid wanted) {
+        return each -> is(wanted, each.message().from()) || is(wanted, each.sender());
+    }
+
+    private static boolean is(Jid wanted, @Nullable Jid sender) {
+        return sender != null && (wanted.equals(sender) || wanted.equals(sender.bare()));
+    }
+
+    private static Instant time(String text) throws Refused {
+        try {
+            return Instant.parse(text.trim());
+        } catch (DateTimeParseException unreadable) {
+            throw new Refused(Condition.BAD_REQUEST, "a time is written as 2026-01-31T12:00:00Z");
+        }
+    }
+}
