@@ -26,6 +26,7 @@ import org.trestle.xmpp.feature.last.LastFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
 import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
+import org.trestle.xmpp.feature.muc.moderation.ModerationFeature;
 import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
 import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
@@ -71,6 +72,7 @@ public final class Features {
                 new InvitationFeature(rooms),
                 new VCardFeature(rooms),
                 new ArchiveFeature(rooms),
+                new ModerationFeature(rooms),
                 new JitsiFeature(rooms, jitsi()));
     }
 

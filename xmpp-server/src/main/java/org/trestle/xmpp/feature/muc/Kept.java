@@ -1,6 +1,8 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 
 /**
@@ -9,13 +11,33 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Said;
  *
  * @param sender who he really is; empty when the room has said it, or the row does not tell
  * @param open whether everybody saw that at the time
+ * @param tombstone of the message that this one takes back
  */
-record Kept(Said said, String sender, boolean open) {
+record Kept(
+        Said said, String sender, boolean open, @Nullable Tombstone tombstone) {
+    /** What is left of a message, and where that was. Not in a row of its own: a row that is written is told to all, and is the newest. */
+    record Tombstone(long version, String id, Kept left) {}
+
+    /** The same message with other content. */
+    Kept with(byte[] content) {
+        return new Kept(
+                new Said(said.nick(), said.session(), said.occupant(), said.id(), "", content, said.at()),
+                sender,
+                open,
+                null);
+    }
+
     byte[] encode() {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(said), out);
             out.writeUTF(sender);
             out.writeBoolean(open);
+            out.writeBoolean(tombstone != null);
+            if (tombstone != null) {
+                out.writeLong(tombstone.version());
+                out.writeUTF(tombstone.id());
+                ByteFormat.bytes(out, tombstone.left().encode());
+            }
         });
     }
 
@@ -23,9 +45,13 @@ record Kept(Said said, String sender, boolean open) {
         return RoomEvent.FORMAT.read(row, in -> {
             Said said = (Said) RoomEvent.readAll(in).get(0);
             if (in.available() == 0) {
-                return new Kept(said, "", false);
+                return new Kept(said, "", false, null);
             }
-            return new Kept(said, in.readUTF(), in.readBoolean());
+            return new Kept(
+                    said,
+                    in.readUTF(),
+                    in.readBoolean(),
+                    in.readBoolean() ? new Tombstone(in.readLong(), in.readUTF(), decode(ByteFormat.bytes(in))) : null);
         });
     }
 }

@@ -315,11 +315,26 @@ final class RoomBook {
     void say(Change.Builder change, LiveRoom live, Kept said) {
         Room room = live.room();
         int kept = room == null || limits.isFull() ? 0 : room.config().history();
-        String place = kept == 0
-                ? PASSING
-                : Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
+        String place = kept == 0 ? PASSING : place();
         change.put(EVENTS, live.address() + "/" + place, said.encode());
         live.surplus(kept).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+    }
+
+    private static String place() {
+        return Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
+    }
+
+    /** A message for which the one with this key goes, and not the oldest. */
+    void sayInstead(Change.Builder change, LiveRoom live, Kept said, String key) {
+        change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + place(), said.encode());
+    }
+
+    /** The place in the log of the last thing that has happened in a room. */
+    long latest(LiveRoom live) {
+        return tables.rows(EVENTS, live.address() + "/").stream()
+                .mapToLong(Row::version)
+                .max()
+                .orElse(0);
     }
 
     /** The messages that are kept, in no order; for a while some more than newcomers read. */

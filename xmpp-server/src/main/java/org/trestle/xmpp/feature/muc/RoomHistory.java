@@ -6,18 +6,24 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** What was said in a room, as its readers get it (XEP-0045 7.2.13). */
 final class RoomHistory {
-    /** A message at its place in the log. */
-    private record Entry(String key, long version, String id, Kept kept) {}
+    /** A message at its place in the log; {@code key} is that of its row, and empty for a tombstone. */
+    private record Entry(String key, long version, String id, Kept kept) {
+        boolean isTombstone() {
+            return key.isEmpty();
+        }
+    }
 
     private final RoomBook book;
 
@@ -32,6 +38,10 @@ final class RoomHistory {
 
     private static String id(long version) {
         return Long.toString(version, Character.MAX_RADIX);
+    }
+
+    private static String id(long version, String key) {
+        return id(version) + "-" + key.substring(key.indexOf('/') + 1);
     }
 
     private static Message message(LiveRoom live, Said said, String id, Element... more) {
@@ -62,9 +72,13 @@ final class RoomHistory {
         for (Row row : rows) {
             // What comes from a backup has one place in the log for all of it.
             boolean shared = atPlace.getOrDefault(row.version(), 0) > 1;
-            String id =
-                    id(row.version()) + (shared ? row.key().substring(row.key().indexOf('/')) : "");
-            all.add(new Entry(row.key(), row.version(), id, Kept.decode(row.value())));
+            String id = shared ? id(row.version(), row.key()) : id(row.version());
+            Kept kept = Kept.decode(row.value());
+            all.add(new Entry(row.key(), row.version(), id, kept));
+            Kept.Tombstone gone = kept.tombstone();
+            if (gone != null && !shared && gone.version() < row.version()) {
+                all.add(new Entry("", gone.version(), gone.id(), gone.left()));
+            }
         }
         all.sort(Comparator.comparingLong(Entry::version)
                 .thenComparingLong(each -> each.kept().said().at()));
@@ -97,6 +111,9 @@ final class RoomHistory {
         int chars = 0;
         for (int i = all.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
             Entry entry = all.get(i);
+            if (entry.isTombstone()) {
+                continue;
+            }
             Said said = entry.kept().said();
             Message message = message(live, said, entry.id(), Muc.delay(live.address(), said.at()))
                     .withTo(to.jid());
@@ -129,5 +146,40 @@ final class RoomHistory {
         Element who =
                 Muc.user(Element.of("item", Muc.USER).attribute("jid", sender).build(), List.of(), null);
         return new Archived(entry.id(), at, Jid.of(sender), message(live, said, entry.id(), who));
+    }
+
+    /** Also a message that is kept no longer: clients still show it. Nothing is written when it is known to be taken back. */
+    void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws Refused {
+        Said notice = new Said(
+                "",
+                "",
+                "",
+                retraction.id(),
+                "",
+                retraction.notice().bytes(),
+                retraction.at().toEpochMilli());
+        Entry target = all(live).stream()
+                .filter(each -> each.id().equals(retraction.target())
+                        || id(each.version(), each.key()).equals(retraction.target()))
+                .findFirst()
+                .orElse(null);
+        if (target == null) {
+            Refused.when(!isPast(live, retraction.target()), Condition.ITEM_NOT_FOUND, "this room had no such message");
+            book.say(change, live, new Kept(notice, "", false, null));
+        } else if (!target.isTombstone()) {
+            Refused.when(target.kept().said().nick().isEmpty(), Condition.NOT_ALLOWED, "the room itself has said this");
+            Kept left = target.kept().with(retraction.tombstone().bytes());
+            Kept.Tombstone tombstone = new Kept.Tombstone(target.version(), target.id(), left);
+            book.sayInstead(change, live, new Kept(notice, "", false, tombstone), target.key());
+        }
+    }
+
+    private boolean isPast(LiveRoom live, String id) {
+        try {
+            long version = Long.parseLong(id, Character.MAX_RADIX);
+            return version > 0 && version <= book.latest(live) && id(version).equals(id);
+        } catch (NumberFormatException foreign) {
+            return false;
+        }
     }
 }

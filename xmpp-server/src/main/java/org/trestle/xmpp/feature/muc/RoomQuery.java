@@ -67,6 +67,11 @@ public final class RoomQuery {
         return known().affiliation(asker());
     }
 
+    /** The asker's (XEP-0421). */
+    public Element occupantId() throws Refused {
+        return Muc.occupantId(known().idOf(asker()));
+    }
+
     private Room known() throws Refused {
         LiveRoom live = book.at(room);
         Refused.when(
@@ -125,5 +130,10 @@ public final class RoomQuery {
     /** With this change all read again what the room says of itself (status 104). */
     public void reconfigured(Change.Builder change) {
         book.tell(change, book.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
+    }
+
+    /** With this change a message leaves the history, and all are told. */
+    public void retract(Change.Builder change, Retraction retraction) throws Refused {
+        new RoomHistory(book).retract(change, book.at(room), retraction);
     }
 }

@@ -64,7 +64,7 @@ final class RoomTalk {
             book.say(
                     change,
                     live,
-                    new Kept(said, sender.jid().toString(), room.config().open()));
+                    new Kept(said, sender.jid().toString(), room.config().open(), null));
         } else {
             book.tell(change, live, List.of(said));
         }

@@ -1,0 +1,120 @@
+package org.trestle.xmpp.feature.muc.moderation;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.UUID;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.muc.Occupant;
+import org.trestle.xmpp.feature.muc.Refused;
+import org.trestle.xmpp.feature.muc.Retraction;
+import org.trestle.xmpp.feature.muc.Role;
+import org.trestle.xmpp.feature.muc.RoomExtension;
+import org.trestle.xmpp.feature.muc.RoomQuery;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** Takes the requests of moderators in either version, and tells of them in both. */
+record Moderations(Timers timers) implements RoomExtension {
+    private static final String MODERATE = "urn:xmpp:message-moderate:1";
+    private static final String RETRACT = "urn:xmpp:message-retract:1";
+    private static final String OLD_MODERATE = "urn:xmpp:message-moderate:0";
+    private static final String OLD_RETRACT = "urn:xmpp:message-retract:0";
+    private static final String FASTEN = "urn:xmpp:fasten:0";
+    private static final int REASON_CHARS = 1000;
+
+    @Override
+    public List<String> features() {
+        return List.of(MODERATE, OLD_MODERATE);
+    }
+
+    /** Not every client looks whether it is the room that says so. */
+    @Override
+    public void screen(Message message) throws Refused {
+        Refused.when(
+                message.content().mentions("moderate") && moderates(message.children()),
+                Condition.FORBIDDEN,
+                "only the room says that a message was moderated");
+    }
+
+    private static boolean moderates(List<Element> elements) {
+        return elements.stream()
+                .anyMatch(each -> each.namespace().equals(MODERATE)
+                        || each.namespace().equals(OLD_MODERATE)
+                        || moderates(each.children()));
+    }
+
+    @Override
+    public boolean wants(Iq.Type type, Element request) {
+        return type == Iq.Type.SET
+                && (request.is("moderate", MODERATE)
+                        || (request.is("apply-to", FASTEN) && request.child("moderate", OLD_MODERATE) != null));
+    }
+
+    @Override
+    public void take(RoomQuery query) throws Refused {
+        Element old = query.request().child("moderate", OLD_MODERATE);
+        Element moderate = old == null ? query.request() : old;
+        String target = Refused.without(
+                query.request().attribute("id"), Condition.BAD_REQUEST, "say which message, by its stanza-id");
+        Refused.when(
+                moderate.child("retract", old == null ? RETRACT : OLD_RETRACT) == null,
+                Condition.FEATURE_NOT_IMPLEMENTED,
+                "moderators retract messages, and do nothing else to them");
+        Element given = moderate.child("reason", moderate.namespace());
+        String reason = given == null ? "" : given.text();
+        Refused.when(
+                reason.length() > REASON_CHARS,
+                Condition.NOT_ACCEPTABLE,
+                "a reason has at most " + REASON_CHARS + " characters");
+        query.change(change -> {
+            Occupant who = query.occupant();
+            if (who == null || who.role() != Role.MODERATOR) {
+                throw new Refused(Condition.FORBIDDEN, "only moderators take back the messages of others");
+            }
+            Verdict verdict = new Verdict(query.room().withResource(who.nick()), query.occupantId(), reason);
+            query.retract(change, verdict.on(target, timers.now().truncatedTo(ChronoUnit.MILLIS)));
+        });
+    }
+
+    /** Who has decided, and why. */
+    private record Verdict(Jid by, Element occupantId, String reason) {
+        Retraction on(String target, Instant at) {
+            String id = UUID.randomUUID().toString();
+            Payload notice = Payload.of(
+                    within(Element.of("retract", RETRACT).attribute("id", target)),
+                    Element.of("apply-to", FASTEN)
+                            .attribute("id", target)
+                            .child(around(Element.of("retract", OLD_RETRACT)))
+                            .build());
+            Payload tombstone = Payload.of(
+                    within(Element.of("retracted", RETRACT).attribute("id", id).attribute("stamp", at.toString())),
+                    around(Element.of("retracted", OLD_RETRACT).attribute("stamp", at.toString())));
+            return new Retraction(target, id, at, notice, tombstone);
+        }
+
+        /** The moderator stands within what was done. */
+        private Element within(Element.Builder done) {
+            return explained(done.child(moderated(MODERATE).build()));
+        }
+
+        /** In version 0.2 he stands around it. */
+        private Element around(Element.Builder done) {
+            return explained(moderated(OLD_MODERATE).child(done.build()));
+        }
+
+        private Element.Builder moderated(String namespace) {
+            return Element.of("moderated", namespace)
+                    .attribute("by", by.toString())
+                    .child(occupantId);
+        }
+
+        private Element explained(Element.Builder element) {
+            return (reason.isEmpty() ? element : element.child("reason", reason)).build();
+        }
+    }
+}
