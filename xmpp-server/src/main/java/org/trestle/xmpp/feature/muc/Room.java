@@ -47,7 +47,12 @@ record Room(
     }
 
     Affiliation affiliation(Jid who) {
-        return affiliations.getOrDefault(who.bare().toString(), Affiliation.NONE);
+        Affiliation own = affiliations.get(who.bare().toString());
+        if (own != null) {
+            return own;
+        }
+        // XEP-0045 9.2: with a domain all its people are banned who have no affiliation of their own.
+        return affiliations.get(who.domain()) == Affiliation.OUTCAST ? Affiliation.OUTCAST : Affiliation.NONE;
     }
 
     /** Whether he may be in it, however he has come in. */

@@ -1,7 +1,9 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -139,6 +141,9 @@ final class RoomPowers {
         private final String actor;
         private final Change.Builder change = Change.of();
         private final List<RoomEvent> events = new ArrayList<>();
+        /** By session: why somebody in the room has another affiliation. */
+        private final Map<String, String> reasons = new HashMap<>();
+
         private Room room;
         private boolean affiliated;
 
@@ -170,20 +175,15 @@ final class RoomPowers {
             if (was == to) {
                 return;
             }
+            Room before = room;
             room = room.with(account, to);
             affiliated = true;
             if (!to.atLeast(Affiliation.MEMBER)) {
                 names.forget(change, live.address(), Jid.of(account));
             }
-            boolean out = to == Affiliation.OUTCAST || (room.config().membersOnly() && !to.atLeast(Affiliation.MEMBER));
             for (Occupant each : live.occupants()) {
-                if (!each.jid().bare().toString().equals(account)) {
-                    continue;
-                }
-                if (out) {
-                    go(each, to, to == Affiliation.OUTCAST ? 301 : 321, why);
-                } else {
-                    stay(each, to.entersAs(room.config().moderated()), why);
+                if (room.affiliation(each.jid()) != before.affiliation(each.jid())) {
+                    reasons.put(each.session(), why);
                 }
             }
         }
@@ -231,8 +231,25 @@ final class RoomPowers {
             }
         }
 
+        /** Once for each of them, however many items were about him and his domain. */
+        private void reseat() {
+            for (Occupant each : live.occupants()) {
+                String why = reasons.get(each.session());
+                if (why == null) {
+                    continue;
+                }
+                Affiliation now = room.affiliation(each.jid());
+                if (room.admits(each.jid())) {
+                    stay(each, now.entersAs(room.config().moderated()), why);
+                } else {
+                    go(each, now, now == Affiliation.OUTCAST ? 301 : 321, why);
+                }
+            }
+        }
+
         @Nullable
         Change change() {
+            reseat();
             if (!affiliated && events.isEmpty()) {
                 return null;
             }

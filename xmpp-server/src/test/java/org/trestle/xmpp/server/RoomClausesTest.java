@@ -1,0 +1,27 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.RoomPeople.codes;
+import static org.trestle.xmpp.server.RoomPeople.enter;
+import static org.trestle.xmpp.server.RoomPeople.in;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** The clauses of XEP-0045 beside its main road. */
+final class RoomClausesTest extends RoomScene {
+
+    @Test
+    void aBannedDomainKeepsOutAllWhoHaveNoAffiliationOfTheirOwn() throws Exception {
+        assertDone(
+                set(
+                        alice,
+                        admin(
+                                "<item affiliation='outcast' jid='trestle.test'/><item affiliation='member' jid='carol@trestle.test'/>")));
+        assertEquals(List.of("301", "110"), codes(bob.expectPresence(Presence.Type.UNAVAILABLE, in("bob"))));
+        assertRefused(Condition.FORBIDDEN, enter(dave, "dave").expect());
+        says(carol, "still here");
+    }
+}
