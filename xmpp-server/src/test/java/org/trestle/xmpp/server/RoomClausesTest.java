@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.trestle.xmpp.server.RoomPeople.codes;
 import static org.trestle.xmpp.server.RoomPeople.enter;
 import static org.trestle.xmpp.server.RoomPeople.in;
+import static org.trestle.xmpp.server.RoomPeople.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,5 +24,14 @@ final class RoomClausesTest extends RoomScene {
         assertEquals(List.of("301", "110"), codes(bob.expectPresence(Presence.Type.UNAVAILABLE, in("bob"))));
         assertRefused(Condition.FORBIDDEN, enter(dave, "dave").expect());
         says(carol, "still here");
+    }
+
+    @Test
+    void whomTheFormMakesAnAdministratorModeratesAtOnceAndNoLongerAfterwards() throws Exception {
+        assertDone(setting("roomadmins", "bob@trestle.test"));
+        assertEquals("moderator", item(reads(carol, "affiliation='admin'"), "role"));
+        assertDone(setting("roomadmins", ""));
+        assertEquals("participant", item(reads(carol, "affiliation='none'"), "role"));
+        assertRefused(Condition.CONFLICT, setting("roomowners", ""));
     }
 }

@@ -131,9 +131,7 @@ final class RoomForm {
             }
         }
         Refused.when(
-                !room.affiliations().containsValue(Affiliation.OWNER),
-                Condition.NOT_ACCEPTABLE,
-                "a room needs an owner");
+                !room.affiliations().containsValue(Affiliation.OWNER), Condition.CONFLICT, "a room needs an owner");
         return room;
     }
 

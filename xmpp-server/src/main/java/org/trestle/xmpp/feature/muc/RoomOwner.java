@@ -87,7 +87,7 @@ final class RoomOwner {
                     .findFirst()
                     .ifPresent(who -> said.forEach(each -> events.add(RoomEvent.said(now, who, each))));
         }
-        powers.apply(change, live, now, events);
+        powers.apply(change, live, before, now, events);
         if (!events.isEmpty()) {
             book.tell(change, live, events);
         }

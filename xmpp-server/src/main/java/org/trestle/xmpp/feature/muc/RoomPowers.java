@@ -125,12 +125,24 @@ final class RoomPowers {
     }
 
     /** What a change of the room's rules does to those who are in it. */
-    void apply(Change.Builder change, LiveRoom live, Room now, List<RoomEvent> events) {
+    void apply(Change.Builder change, LiveRoom live, Room before, Room now, List<RoomEvent> events) {
+        before.affiliations().keySet().stream()
+                .filter(account -> !now.affiliations().containsKey(account))
+                .forEach(account -> names.forget(change, live.address(), Jid.of(account)));
         for (Occupant each : live.occupants()) {
             Affiliation affiliation = now.affiliation(each.jid());
             if (now.config().membersOnly() && !affiliation.atLeast(Affiliation.MEMBER)) {
                 book.delete(change, live, each);
                 events.add(new Went(each, !each.first(), affiliation, List.of(322), Reason.NONE, "", new byte[0], ""));
+            } else if (affiliation != before.affiliation(each.jid())) {
+                book.put(
+                        change,
+                        live,
+                        each.with(affiliation.entersAs(now.config().moderated())),
+                        each.version());
+                if (each.first()) {
+                    events.add(new Changed(each.nick(), List.of(), Reason.NONE));
+                }
             }
         }
     }
