@@ -34,4 +34,19 @@ final class RoomClausesTest extends RoomScene {
         assertEquals("participant", item(reads(carol, "affiliation='none'"), "role"));
         assertRefused(Condition.CONFLICT, setting("roomowners", ""));
     }
+
+    @Test
+    void ranksProtectFromModeratorsAndFromOneself() throws Exception {
+        assertDone(set(alice, admin("<item role='moderator' nick='bob'/><item affiliation='member' nick='carol'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item role='none' nick='carol'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item role='visitor' nick='carol'/>")));
+        assertDone(set(alice, admin("<item affiliation='admin' nick='bob'/>")));
+        assertDone(set(bob, admin("<item role='visitor' nick='carol'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(alice, admin("<item role='visitor' nick='bob'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(alice, admin("<item role='participant' nick='bob'/>")));
+        assertRefused(Condition.CONFLICT, set(bob, admin("<item affiliation='outcast' nick='bob'/>")));
+        assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item affiliation='outcast' nick='alice'/>")));
+        assertRefused(Condition.FORBIDDEN, set(bob, admin("<item affiliation='owner' nick='carol'/>")));
+        assertRefused(Condition.BAD_REQUEST, set(alice, admin("<item affiliation='none' role='none' nick='bob'/>")));
+    }
 }

@@ -91,6 +91,10 @@ final class RoomPowers {
             String nick = item.attribute("nick");
             String jid = item.attribute("jid");
             if (item.attribute("affiliation") != null) {
+                Refused.when(
+                        item.attribute("role") != null,
+                        Condition.BAD_REQUEST,
+                        "an item changes a role or an affiliation");
                 Affiliation to = Refused.without(
                         Affiliation.of(item.attribute("affiliation")), Condition.BAD_REQUEST, "no such affiliation");
                 Occupant named = nick == null ? null : live.called(nick);
@@ -98,6 +102,12 @@ final class RoomPowers {
                         jid == null ? (named == null ? null : named.jid()) : Jid.parse(jid),
                         jid == null ? Condition.ITEM_NOT_FOUND : Condition.JID_MALFORMED,
                         "whose affiliation? There is no such address here");
+                Refused.when(
+                        to == Affiliation.OUTCAST
+                                && own.atLeast(Affiliation.ADMIN)
+                                && whom.bare().equals(asker.bare()),
+                        Condition.CONFLICT,
+                        "nobody bans himself");
                 edit.affiliate(own, whom.bare().toString(), to, why);
             } else {
                 Role to = Refused.without(Role.of(item.attribute("role")), Condition.BAD_REQUEST, "no such role");
@@ -147,6 +157,16 @@ final class RoomPowers {
         }
     }
 
+    /** Whether a moderator of this affiliation may give that role to somebody of the other (8.2, 8.4, 9.7). */
+    private static boolean outranks(Affiliation own, Affiliation theirs, Role to) {
+        return switch (to) {
+            case NONE -> own.atLeast(theirs);
+            case VISITOR -> !theirs.atLeast(own) && !theirs.atLeast(Affiliation.ADMIN);
+            case PARTICIPANT -> !theirs.atLeast(Affiliation.ADMIN);
+            case MODERATOR -> true;
+        };
+    }
+
     /** Several changes that become one. */
     private final class Edit {
         private final LiveRoom live;
@@ -174,7 +194,7 @@ final class RoomPowers {
                     !own.atLeast(Affiliation.ADMIN), Condition.FORBIDDEN, "only those who run this room may do this");
             Refused.when(
                     !owner && (was.atLeast(Affiliation.ADMIN) || to.atLeast(Affiliation.ADMIN)),
-                    Condition.NOT_ALLOWED,
+                    to == Affiliation.OUTCAST ? Condition.NOT_ALLOWED : Condition.FORBIDDEN,
                     "only owners may do this");
             Refused.when(
                     room.isLastOwner(account) && to != Affiliation.OWNER,
@@ -209,6 +229,7 @@ final class RoomPowers {
                     to == Role.MODERATOR ? Condition.FORBIDDEN : Condition.NOT_ALLOWED,
                     "only those who run this room make and unmake moderators");
             Refused.when(theirs.atLeast(Affiliation.ADMIN) && !higher, Condition.NOT_ALLOWED, "this one runs the room");
+            Refused.when(!outranks(own, theirs, to), Condition.NOT_ALLOWED, "his affiliation protects him from this");
             boolean meeting = book.rules(live).areMeetings();
             if (to == Role.NONE && meeting && theirs != Affiliation.NONE) {
                 room = room.with(whom.jid().bare().toString(), Affiliation.NONE);
