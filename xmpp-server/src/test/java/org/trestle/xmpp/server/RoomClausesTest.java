@@ -49,4 +49,17 @@ final class RoomClausesTest extends RoomScene {
         assertRefused(Condition.FORBIDDEN, set(bob, admin("<item affiliation='owner' nick='carol'/>")));
         assertRefused(Condition.BAD_REQUEST, set(alice, admin("<item affiliation='none' role='none' nick='bob'/>")));
     }
+
+    @Test
+    void whoRunsARoomReservesNamesAndAloneLearnsWhoseTheyAre() throws Exception {
+        String eve = "<item affiliation='member' jid='eve@trestle.test' nick='%s'/>";
+        String members = admin("<item affiliation='member'/>");
+        assertRefused(Condition.CONFLICT, set(alice, admin(eve.formatted("bob"))));
+        assertDone(set(alice, admin(eve.formatted("eve") + "<item affiliation='member' nick='bob'/>")));
+        assertHas("nick='eve'", get(alice, members));
+        assertLacks("nick=", get(bob, members));
+        assertRefused(Condition.CONFLICT, enter(dave, "e ve").expect());
+        assertDone(set(alice, admin(eve.formatted(""))));
+        assertDone(enter(dave, "eve").expect());
+    }
 }

@@ -8,7 +8,6 @@ import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.form.Field.Kind;
-import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -98,19 +97,7 @@ final class Registration {
     }
 
     private String name(LiveRoom live, Jid who, DataForm form) throws Refused {
-        String given = form.value(NAME);
-        Jid place = given == null || given.isEmpty() ? null : Jid.parse(live.address() + "/" + given);
-        String name = Refused.without(
-                place instanceof FullJid own ? own.resource() : null,
-                Condition.BAD_REQUEST,
-                NAME + " is the name that you want to have");
-        Occupant namesake = live.called(name);
-        Refused.when(
-                names.isTaken(live.address(), name, who)
-                        || (namesake != null && !namesake.jid().bare().equals(who.bare())),
-                Condition.CONFLICT,
-                "somebody else has this name in this room");
-        return name;
+        return names.free(live, who, form.value(NAME));
     }
 
     private @Nullable Change register(LiveRoom live, Room room, Jid who, String name) throws Refused {

@@ -7,7 +7,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Names in rooms that belong to members: nobody else gets in with one (XEP-0045 7.12). One row for each member who has one. */
 final class RoomNames {
@@ -63,8 +65,25 @@ final class RoomNames {
     /** Whether it is somebody else's. */
     boolean isTaken(BareJid room, String name, Jid who) {
         String own = key(room, who);
+        String seen = seen(name);
         return tables.rows(TABLE, room + "/").stream()
-                .anyMatch(row -> name(row).equals(name) && !row.key().equals(own));
+                .anyMatch(row -> seen(name(row)).equals(seen) && !row.key().equals(own));
+    }
+
+    /** The name as it stands in addresses, if he can have it. */
+    String free(LiveRoom live, Jid who, @Nullable String given) throws Refused {
+        Jid place = given == null || seen(given).isEmpty() ? null : Jid.parse(live.address() + "/" + given);
+        String name = Refused.without(
+                place instanceof FullJid own ? own.resource() : null,
+                Condition.BAD_REQUEST,
+                "this needs a name that somebody can have in a room");
+        Occupant namesake = live.called(name);
+        Refused.when(
+                isTaken(live.address(), name, who)
+                        || (namesake != null && !namesake.jid().bare().equals(who.bare())),
+                Condition.CONFLICT,
+                "somebody else has this name in this room");
+        return name;
     }
 
     void give(Change.Builder change, BareJid room, Jid who, String name) {

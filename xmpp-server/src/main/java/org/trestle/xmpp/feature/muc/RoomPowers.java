@@ -2,8 +2,10 @@ package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -42,13 +44,10 @@ final class RoomPowers {
                     !own.atLeast(Affiliation.ADMIN) && !known,
                     Condition.FORBIDDEN,
                     "only those who run this room see this");
+            boolean named = room.config().open() || own.atLeast(Affiliation.ADMIN);
             room.affiliations().forEach((account, affiliation) -> {
                 if (affiliation == of) {
-                    String nick = live.names().stream()
-                            .filter(each -> each.jid().bare().toString().equals(account))
-                            .map(Occupant::nick)
-                            .findFirst()
-                            .orElse(null);
+                    String nick = named ? nick(live, Jid.of(account)) : null;
                     answer.child(Element.of("item", Muc.ADMIN)
                             .attribute("affiliation", affiliation.word())
                             .attribute("jid", account)
@@ -75,6 +74,18 @@ final class RoomPowers {
             }
         }
         return answer.build();
+    }
+
+    /** The name that belongs to an account, or else the one that it is here with. */
+    private @Nullable String nick(LiveRoom live, Jid account) {
+        String own = names.of(live.address(), account);
+        return own != null
+                ? own
+                : live.occupants().stream()
+                        .filter(each -> each.jid().bare().equals(account))
+                        .map(Occupant::nick)
+                        .findFirst()
+                        .orElse(null);
     }
 
     /** Changes several at once, or none of them. */
@@ -109,6 +120,12 @@ final class RoomPowers {
                         Condition.CONFLICT,
                         "nobody bans himself");
                 edit.affiliate(own, whom.bare().toString(), to, why);
+                if (jid != null
+                        && nick != null
+                        && to.atLeast(Affiliation.MEMBER)
+                        && !book.rules(live).areMeetings()) {
+                    edit.reserve(whom, nick);
+                }
             } else {
                 Role to = Refused.without(Role.of(item.attribute("role")), Condition.BAD_REQUEST, "no such role");
                 Occupant whom = Refused.without(
@@ -176,6 +193,7 @@ final class RoomPowers {
         /** By session: why somebody in the room has another affiliation. */
         private final Map<String, String> reasons = new HashMap<>();
 
+        private final Set<String> reserved = new HashSet<>();
         private Room room;
         private boolean affiliated;
 
@@ -218,6 +236,18 @@ final class RoomPowers {
                     reasons.put(each.session(), why);
                 }
             }
+        }
+
+        /** The name is his from now on; an empty one frees his (9.3, 9.5). */
+        void reserve(Jid whom, String nick) throws Refused {
+            affiliated = true;
+            if (nick.isEmpty()) {
+                names.forget(change, live.address(), whom);
+                return;
+            }
+            String name = names.free(live, whom, nick);
+            Refused.when(!reserved.add(RoomNames.seen(name)), Condition.CONFLICT, "two cannot have one name");
+            names.give(change, live.address(), whom, name);
         }
 
         void role(Affiliation own, Occupant whom, Role to, String why) throws Refused {
