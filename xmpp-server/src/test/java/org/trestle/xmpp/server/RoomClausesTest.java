@@ -1,6 +1,8 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.RoomPeople.MUC;
+import static org.trestle.xmpp.server.RoomPeople.ROOM;
 import static org.trestle.xmpp.server.RoomPeople.codes;
 import static org.trestle.xmpp.server.RoomPeople.enter;
 import static org.trestle.xmpp.server.RoomPeople.in;
@@ -8,6 +10,9 @@ import static org.trestle.xmpp.server.RoomPeople.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -61,5 +66,31 @@ final class RoomClausesTest extends RoomScene {
         assertRefused(Condition.CONFLICT, enter(dave, "e ve").expect());
         assertDone(set(alice, admin(eve.formatted(""))));
         assertDone(enter(dave, "eve").expect());
+    }
+
+    @Test
+    void theListOfRoomsSaysThatItGoesOn() throws Exception {
+        for (int i = 100; i < 300; i++) {
+            dave.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(i + ROOM + "/dave")));
+        }
+        String items = "<query xmlns='http://jabber.org/protocol/disco#items'>%s</query>";
+        String service = Jid.of(ROOM).domain();
+        assertHas(
+                "<last>299" + ROOM + "</last><count>201</count>",
+                last(ask(dave, Iq.Type.GET, service, items.formatted(""))));
+        assertHas(
+                "items'><item jid='" + ROOM,
+                last(ask(dave, Iq.Type.GET, service, items.formatted(page("<after>299" + ROOM + "</after>")))));
+        assertHas("#stable_id", last(ask(dave, Iq.Type.GET, service, INFO)));
+    }
+
+    @Test
+    void aClosedRoomKeepsItsSubjectToItself() throws Exception {
+        reads(sends(alice, Message.Type.GROUPCHAT, ROOM, "<subject>merger</subject>"), "merger");
+        assertHas("merger", get(alice, INFO));
+        assertDone(setting("membersonly", "1"));
+        assertLacks("merger", get(dave, INFO));
+        assertHas("'muc#maxhistoryfetch'", get(dave, INFO));
+        assertRefused(Condition.SERVICE_UNAVAILABLE, get(dave, INFO.replace("/>", " node='" + MUC + "#traffic'/>")));
     }
 }

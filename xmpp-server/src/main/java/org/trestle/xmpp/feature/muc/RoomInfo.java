@@ -16,22 +16,28 @@ final class RoomInfo {
     static final String INFO = "http://jabber.org/protocol/disco#info";
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
-    /** Rooms that a list has at most. */
+    /** Rooms that a page of the list has at most. */
     private static final int MOST = 200;
 
     private RoomInfo() {}
 
     /** {@code more}: features that its rules add. */
     static Element service(List<String> more, List<RoomExtension> extensions) {
-        List<String> features = new ArrayList<>(List.of(INFO, ITEMS, Muc.NAMESPACE, "urn:xmpp:ping"));
+        List<String> features = new ArrayList<>(List.of(
+                INFO,
+                ITEMS,
+                Muc.NAMESPACE,
+                Muc.NAMESPACE + "#stable_id",
+                Muc.OCCUPANT_ID,
+                Page.NAMESPACE,
+                "urn:xmpp:ping"));
         features.addAll(more);
         extensions.forEach(each -> features.addAll(each.serviceFeatures()));
         return info("Rooms", features, null);
     }
 
-    static Element rooms(Collection<LiveRoom> all, String domain) {
-        Element.Builder query = Element.of("query", ITEMS);
-        all.stream()
+    static Element rooms(Collection<LiveRoom> all, String domain, Element request) throws Refused {
+        List<LiveRoom> listed = all.stream()
                 .filter(each -> each.address().domain().equals(domain))
                 .filter(each -> {
                     Room room = each.room();
@@ -39,12 +45,18 @@ final class RoomInfo {
                 })
                 .sorted((one, other) ->
                         one.address().toString().compareTo(other.address().toString()))
-                .limit(MOST)
+                .toList();
+        Page<LiveRoom> page = Page.of(
+                        request, listed, each -> true, each -> each.address().toString())
+                .atMost(MOST);
+        Element.Builder query = Element.of("query", ITEMS);
+        page.items()
                 .forEach(each -> query.child(Element.of("item", ITEMS)
                         .attribute("jid", each.address().toString())
                         .attribute("name", name(each))
                         .build()));
-        return query.build();
+        boolean paged = !page.isLast() || request.child("set", Page.NAMESPACE) != null;
+        return query.child(paged ? page.set() : null).build();
     }
 
     private static String name(LiveRoom live) {
@@ -76,14 +88,14 @@ final class RoomInfo {
                 field("occupants", Integer.toString(live.names().size())),
                 field("lang", config.language()),
                 field("changesubject", config.subjects() ? "1" : "0"),
-                field("maxhistoryfetch", Integer.toString(config.history()))));
+                Field.result("muc#maxhistoryfetch", List.of(Integer.toString(config.history())))));
         rules.fields(live.address()).forEach((name, value) -> fields.add(Field.result(name, List.of(value))));
         for (RoomExtension each : extensions) {
             features.addAll(each.features());
             fields.addAll(each.fields(live.address()));
         }
         Room.Subject subject = room.subject();
-        if (subject != null) {
+        if (subject != null && !config.membersOnly() && config.password().isEmpty()) {
             Element said = org.trestle.xmpp.stanza.Payload.of(subject.content())
                     .child("subject", org.trestle.xmpp.xml.Namespaces.CLIENT);
             fields.add(field("subject", said == null ? "" : said.text()));
@@ -125,6 +137,10 @@ final class RoomInfo {
 
     /** The name that belongs to somebody in a room, whether he is in it now or not (7.12). */
     static Element node(String node, @Nullable String name) throws Refused {
+        Refused.when(
+                node.equals(Muc.NAMESPACE + "#traffic"),
+                Condition.SERVICE_UNAVAILABLE,
+                "this room has no list of what may be sent");
         Refused.when(!node.equals("x-roomuser-item"), Condition.ITEM_NOT_FOUND, "this room has no such node");
         Element.Builder query = Element.of("query", INFO).attribute("node", node);
         return name == null

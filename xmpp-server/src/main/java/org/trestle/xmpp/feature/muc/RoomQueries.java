@@ -65,7 +65,7 @@ final class RoomQueries {
         if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.INFO)) {
             answer(iq, sender, RoomInfo.service(book.rules(to.domain()).features(), book.extensions()));
         } else if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.ITEMS)) {
-            answer(iq, sender, RoomInfo.rooms(book.all(), to.domain()));
+            answer(iq, sender, RoomInfo.rooms(book.all(), to.domain(), request));
         } else if (request.is("ping", PING)) {
             answer(iq, sender);
         } else {
