@@ -14,7 +14,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
 
 /** The clauses of XEP-0045 beside its main road. */
 final class RoomClausesTest extends RoomScene {
@@ -92,5 +94,34 @@ final class RoomClausesTest extends RoomScene {
         assertLacks("merger", get(dave, INFO));
         assertHas("'muc#maxhistoryfetch'", get(dave, INFO));
         assertRefused(Condition.SERVICE_UNAVAILABLE, get(dave, INFO.replace("/>", " node='" + MUC + "#traffic'/>")));
+    }
+
+    private List<String> history(String limit, String value) throws Exception {
+        return words(enters(
+                dave, "dave", Element.of("history", MUC).attribute(limit, value).build()));
+    }
+
+    @Test
+    void aNewcomersLimitsCountWholeStanzasAndAnyDate() throws Exception {
+        says(bob, "one");
+        says(bob, "two");
+        assertEquals(List.of("two"), history("maxchars", "600"));
+        assertEquals(List.of(), history("since", "+999999999-01-01T00:00:00Z"));
+    }
+
+    @Test
+    void aNewcomerLearnsWhenAndByWhomTheSubjectWasSet() throws Exception {
+        assertLacks("<delay", reads(sends(alice, Message.Type.GROUPCHAT, ROOM, "<subject>plans</subject>"), "plans"));
+        Stanza subject = last(enters(dave, "dave"));
+        assertHas("<delay xmlns='urn:xmpp:delay' from='" + ROOM + "'", subject);
+        assertHas("<occupant-id", subject);
+    }
+
+    @Test
+    void aSecondClientNeedsNoSeatOfItsOwn() throws Exception {
+        assertDone(setting("maxusers", "3"));
+        assertRefused(Condition.SERVICE_UNAVAILABLE, enter(dave, "dave").expect());
+        assertRefused(Condition.CONFLICT, enter(dave, "bob").expect());
+        assertDone(enter(cluster.node(0).client("bob", "phone"), "bob").expect());
     }
 }

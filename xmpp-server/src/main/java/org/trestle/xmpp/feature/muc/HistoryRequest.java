@@ -30,7 +30,7 @@ record HistoryRequest(int stanzas, int chars, long since) {
         if (from != null) {
             try {
                 since = Math.max(since, Instant.parse(from).toEpochMilli());
-            } catch (DateTimeParseException unknown) {
+            } catch (DateTimeParseException | ArithmeticException unknown) {
                 return new HistoryRequest(0, 0, now);
             }
         }

@@ -92,7 +92,7 @@ final class RoomEntry {
             codes = List.of(201);
         } else {
             room = as(rules, live, before, from);
-            admit(live, room, from, x);
+            admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
                 room = room.with(from.bare().toString(), Affiliation.MEMBER); // the password let him in
             }
@@ -145,7 +145,7 @@ final class RoomEntry {
     }
 
     /** XEP-0045 7.2.5 to 7.2.11. */
-    private void admit(LiveRoom live, Room room, Jid from, @Nullable Element x) throws Refused {
+    private void admit(LiveRoom live, Room room, Jid from, String nick, @Nullable Element x) throws Refused {
         Affiliation affiliation = room.affiliation(from);
         RoomConfig config = room.config();
         boolean runs = affiliation.atLeast(Affiliation.ADMIN);
@@ -171,6 +171,7 @@ final class RoomEntry {
                 "this room has a password, and it is another one");
         Refused.when(
                 config.most() > 0
+                        && live.called(nick) == null
                         && live.names().stream()
                                         .filter(each -> !rules.isHelper(each.jid()))
                                         .count()

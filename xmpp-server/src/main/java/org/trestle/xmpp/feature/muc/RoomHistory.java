@@ -1,5 +1,8 @@
 package org.trestle.xmpp.feature.muc;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -117,13 +120,19 @@ final class RoomHistory {
             Said said = entry.kept().said();
             Message message = message(live, said, entry.id(), Muc.delay(live.address(), said.at()))
                     .withTo(to.jid());
-            chars += said.content().length;
+            chars += wanted.chars() == Integer.MAX_VALUE ? 0 : chars(message);
             if (said.at() < wanted.since() || chars > wanted.chars()) {
                 break;
             }
             last.add(0, message);
         }
         return last;
+    }
+
+    private static int chars(Message message) {
+        ByteBuf xml = Unpooled.buffer();
+        message.encode(xml);
+        return xml.toString(StandardCharsets.UTF_8).length();
     }
 
     /** The oldest first. Who was anonymous when he spoke stays so, except for a reader who {@code moderates}. */

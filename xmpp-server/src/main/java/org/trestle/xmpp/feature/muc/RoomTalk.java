@@ -58,7 +58,9 @@ final class RoomTalk {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             book.put(change, live, sender, sender.version()); // only while he is what he is now
-            book.put(change, live, room.with(new Room.Subject(sender.nick(), content, now)));
+            byte[] later = Muc.with(content, Muc.occupantId(said.occupant()), Muc.delay(live.address(), now))
+                    .bytes();
+            book.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
             book.tell(change, live, List.of(said)); // newcomers get the last one, behind what was said
         } else if (isRead(message.content())) {
             book.say(
