@@ -124,4 +124,14 @@ final class RoomClausesTest extends RoomScene {
         assertRefused(Condition.CONFLICT, enter(dave, "bob").expect());
         assertDone(enter(cluster.node(0).client("bob", "phone"), "bob").expect());
     }
+
+    @Test
+    void nobodySpeaksAsTheRoomBySpellingItsNamespaceOtherwise() throws Exception {
+        sends(
+                bob,
+                Message.Type.GROUPCHAT,
+                ROOM,
+                "<body>hi</body><x xmlns='http://jabber.org/protocol/mu&#99;#user'><item jid='alice@trestle.test'/></x>");
+        assertLacks("alice@", carol.expectMessage("hi"));
+    }
 }

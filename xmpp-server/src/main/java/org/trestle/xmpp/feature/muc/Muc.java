@@ -31,7 +31,9 @@ final class Muc {
         if (!content.mentions(NAMESPACE)
                 && !content.mentions("stanza-id")
                 && !content.mentions("occupant-id")
-                && !content.mentions(DELAY)) {
+                && !content.mentions(DELAY)
+                && !content.mentions("&#")) { // a namespace can be spelt with references
+
             return content.bytes();
         }
         Jid room = stanza.to();
