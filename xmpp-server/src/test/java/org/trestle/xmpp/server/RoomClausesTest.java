@@ -1,6 +1,7 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.trestle.xmpp.server.RoomPeople.MUC;
 import static org.trestle.xmpp.server.RoomPeople.ROOM;
 import static org.trestle.xmpp.server.RoomPeople.codes;
@@ -133,5 +134,21 @@ final class RoomClausesTest extends RoomScene {
                 ROOM,
                 "<body>hi</body><x xmlns='http://jabber.org/protocol/mu&#99;#user'><item jid='alice@trestle.test'/></x>");
         assertLacks("alice@", carol.expectMessage("hi"));
+    }
+
+    @Test
+    void anAnswerReachesTheClientThatHasAsked() throws Exception {
+        Peer phone = cluster.node(0).client("bob", "phone");
+        enters(phone, "bob");
+        phone.send(Iq.of(Iq.Type.GET, null, in("carol"), "what", Element.parse(INFO)));
+        Iq asked = assertInstanceOf(Iq.class, carol.expect());
+        carol.send(Iq.of(Iq.Type.RESULT, null, asked.from(), asked.id()));
+        assertEquals(in("carol"), phone.expectIq(Iq.Type.RESULT, "what").from());
+    }
+
+    @Test
+    void anInvitationIsDeclinedToAFullJid() throws Exception {
+        sends(dave, Message.Type.NORMAL, ROOM, "<x xmlns='" + MUC + "#user'><decline to='" + bob.jid + "'/></x>");
+        assertHas("<decline from='dave@trestle.test'", bob.expect());
     }
 }

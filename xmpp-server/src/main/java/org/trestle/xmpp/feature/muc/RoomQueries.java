@@ -140,7 +140,7 @@ final class RoomQueries {
                         .anyMatch(each -> each.confirms(iq.children().get(0)));
     }
 
-    /** Requests and answers go from one to the other with their ids. */
+    /** Requests and answers go from one to the other. */
     private void between(Iq iq, FullJid to, Endpoint sender) throws Refused {
         LiveRoom live = book.at(to.bareJid());
         Occupant own = live.with(sender.id());
@@ -160,6 +160,41 @@ final class RoomQueries {
             answer(iq, sender);
             return;
         }
-        switchboard.route(iq.withFrom(live.of(own.nick())).withTo(receiver.jid()), sender);
+        Iq passed = iq.withFrom(live.of(own.nick())).withTo(receiver.jid());
+        switchboard.route(
+                iq.isRequest() ? marked(passed, own) : toAsker(passed, live.sessions(receiver.nick())), sender);
+    }
+
+    /** The answer comes to a name: the id tells for which of its sessions, unless that is the first. */
+    private static Iq marked(Iq request, Occupant asker) {
+        return asker.first()
+                ? request
+                : new Iq(
+                        request.type(),
+                        request.to(),
+                        request.from(),
+                        mark(asker) + request.id(),
+                        request.lang(),
+                        request.content());
+    }
+
+    private static Iq toAsker(Iq answer, List<Occupant> sessions) {
+        for (Occupant each : sessions) {
+            String mark = mark(each);
+            if (answer.id().startsWith(mark)) {
+                return new Iq(
+                        answer.type(),
+                        each.jid(),
+                        answer.from(),
+                        answer.id().substring(mark.length()),
+                        answer.lang(),
+                        answer.content());
+            }
+        }
+        return answer;
+    }
+
+    private static String mark(Occupant who) {
+        return Integer.toHexString(who.session().hashCode()) + "~";
     }
 }

@@ -5,7 +5,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
-import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Message;
@@ -183,14 +182,14 @@ final class RoomTalk {
         Refused.when(to == null || from == null, Condition.JID_MALFORMED, "a refusal needs the address of who invited");
         boolean invited = live.occupants().stream()
                 .anyMatch(each -> to != null && each.jid().bare().equals(to.bare()));
-        if (from != null && to instanceof BareJid inviter && invited) {
+        if (from != null && to != null && invited) {
             Element.Builder forwarded = Element.of("decline", Muc.USER)
                     .attribute("from", from.bare().toString());
             declined.children().forEach(forwarded::child);
             afterwards.add(Message.of(
                     Message.Type.NORMAL,
                     live.address(),
-                    inviter,
+                    to,
                     Element.of("x", Muc.USER).child(forwarded.build()).build()));
         }
     }
