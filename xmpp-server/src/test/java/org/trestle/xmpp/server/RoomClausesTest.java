@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.trestle.xmpp.server.RoomPeople.MUC;
 import static org.trestle.xmpp.server.RoomPeople.ROOM;
 import static org.trestle.xmpp.server.RoomPeople.codes;
+import static org.trestle.xmpp.server.RoomPeople.configure;
 import static org.trestle.xmpp.server.RoomPeople.enter;
 import static org.trestle.xmpp.server.RoomPeople.in;
 import static org.trestle.xmpp.server.RoomPeople.item;
@@ -150,5 +151,19 @@ final class RoomClausesTest extends RoomScene {
     void anInvitationIsDeclinedToAFullJid() throws Exception {
         sends(dave, Message.Type.NORMAL, ROOM, "<x xmlns='" + MUC + "#user'><decline to='" + bob.jid + "'/></x>");
         assertHas("<decline from='dave@trestle.test'", bob.expect());
+    }
+
+    @Test
+    void neitherTheFormNorInvitationsPassTheLimitOfAffiliations() throws Exception {
+        Element.Builder admins = Element.of("field", "jabber:x:data").attribute("var", "muc#roomconfig_roomadmins");
+        StringBuilder invites = new StringBuilder();
+        for (int i = 0; i < 5000; i++) {
+            admins.child("value", i + "@trestle.test");
+            invites.append("<invite to='" + i + "@trestle.test'/>");
+        }
+        assertRefused(Condition.RESOURCE_CONSTRAINT, configure(alice, admins.build()));
+        assertDone(setting("membersonly", "1"));
+        sends(alice, Message.Type.NORMAL, ROOM, "<x xmlns='" + MUC + "#user'>" + invites + "</x>");
+        assertRefused(Condition.RESOURCE_CONSTRAINT, reads(alice, "<error"));
     }
 }

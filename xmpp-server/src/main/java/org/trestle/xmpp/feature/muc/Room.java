@@ -5,8 +5,10 @@ import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import javax.crypto.Mac;
@@ -70,11 +72,15 @@ record Room(
     }
 
     Room with(String account, Affiliation affiliation) {
+        return with(List.of(account), affiliation);
+    }
+
+    Room with(Collection<String> accounts, Affiliation affiliation) {
         Map<String, Affiliation> all = new LinkedHashMap<>(affiliations);
         if (affiliation == Affiliation.NONE) {
-            all.remove(account);
+            accounts.forEach(all::remove);
         } else {
-            all.put(account, affiliation);
+            accounts.forEach(account -> all.put(account, affiliation));
         }
         return new Room(config, all, locked, salt, subject);
     }

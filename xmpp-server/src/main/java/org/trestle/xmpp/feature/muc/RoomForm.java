@@ -1,9 +1,11 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
@@ -136,22 +138,18 @@ final class RoomForm {
     }
 
     private static Room affiliated(Room before, Affiliation as, List<String> accounts) throws Refused {
-        Room room = before;
-        List<String> wanted = new ArrayList<>();
+        Set<String> wanted = new LinkedHashSet<>();
         for (String account : accounts) {
             if (!account.isBlank()) {
                 Jid jid = Refused.without(Jid.parse(account), Condition.JID_MALFORMED, account + " is no address");
                 wanted.add(jid.bare().toString());
             }
         }
-        for (String account : accounts(before, as)) {
-            if (!wanted.contains(account)) {
-                room = room.with(account, Affiliation.NONE);
-            }
-        }
-        for (String account : wanted) {
-            room = room.with(account, as);
-        }
+        List<String> struck = accounts(before, as).stream()
+                .filter(each -> !wanted.contains(each))
+                .toList();
+        Room room = before.with(struck, Affiliation.NONE).with(wanted, as);
+        RoomLimits.affiliations(room.affiliations().size());
         return room;
     }
 

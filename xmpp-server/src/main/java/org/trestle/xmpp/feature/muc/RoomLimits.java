@@ -55,6 +55,13 @@ final class RoomLimits {
         Refused.when(bytes.get() > most / 2, Condition.RESOURCE_CONSTRAINT, "the server has no memory left for this");
     }
 
+    static void affiliations(int count) throws Refused {
+        Refused.when(
+                count > Room.MOST_AFFILIATIONS,
+                Condition.RESOURCE_CONSTRAINT,
+                "a room keeps at most " + Room.MOST_AFFILIATIONS + " affiliations");
+    }
+
     static void presence(byte[] content) throws Refused {
         Refused.when(
                 content.length > PRESENCE_BYTES,

@@ -218,10 +218,9 @@ final class RoomPowers {
                     room.isLastOwner(account) && to != Affiliation.OWNER,
                     Condition.CONFLICT,
                     "this is the last owner: make somebody else one first");
-            Refused.when(
-                    room.affiliations().size() >= Room.MOST_AFFILIATIONS && was == Affiliation.NONE,
-                    Condition.RESOURCE_CONSTRAINT,
-                    "this room has " + Room.MOST_AFFILIATIONS + " affiliations, no more are kept");
+            if (was == Affiliation.NONE) {
+                RoomLimits.affiliations(room.affiliations().size() + 1);
+            }
             if (was == to) {
                 return;
             }

@@ -1,7 +1,9 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
@@ -132,14 +134,14 @@ final class RoomTalk {
                 !runs && (!room.config().invites() || room.config().membersOnly()),
                 Condition.FORBIDDEN,
                 "only those who run this room may invite others");
-        Room changed = room;
+        Set<String> members = new LinkedHashSet<>();
         List<RoomEvent> said = new ArrayList<>();
         for (Element invite : x.children()) {
             Jid to = invite.is("invite", Muc.USER) ? Jid.parse(String.valueOf(invite.attribute("to"))) : null;
             Refused.when(to == null, Condition.JID_MALFORMED, "an invitation needs the address of whom it is for");
             if (to != null) {
                 if (room.config().membersOnly() && room.affiliation(to) == Affiliation.NONE) {
-                    changed = changed.with(to.bare().toString(), Affiliation.MEMBER);
+                    members.add(to.bare().toString());
                 }
                 afterwards.add(invitation(live, room, from, invite, to));
                 if (sender != null) {
@@ -149,10 +151,11 @@ final class RoomTalk {
                 }
             }
         }
-        boolean more = changed.affiliations().size() > room.affiliations().size();
+        boolean more = !members.isEmpty();
         Change.Builder change = Change.of();
         if (more) {
-            book.put(change, live, changed);
+            RoomLimits.affiliations(room.affiliations().size() + members.size());
+            book.put(change, live, room.with(members, Affiliation.MEMBER));
         }
         if (!said.isEmpty()) {
             book.tell(change, live, said);
