@@ -183,19 +183,28 @@ final class Returning implements Directory.Listener {
         cluster.bus().whenSilent(before.node(), () -> {
             if (copies.keeps(after.session())) {
                 takeSoon(after);
-            } else {
+            } else if (cluster.serving() && waiting(after) != null) {
+                // A node that starts reads old entries again, of sessions that have long gone on elsewhere.
                 sessions.giveBack(jid(after), after.session());
             }
         });
     }
 
-    private void takeSoon(Binding waiting) {
+    /** Null when it does not wait here any more. */
+    private @Nullable Binding waiting(Binding known) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        return now != null
+                        && now.waiting()
+                        && now.session().equals(known.session())
+                        && now.node().equals(cluster.self())
+                ? now
+                : null;
+    }
+
+    private void takeSoon(Binding known) {
         timers.after(SOON, () -> {
-            Binding now = cluster.directory().binding(waiting.account(), waiting.resource());
-            if (now != null
-                    && now.waiting()
-                    && now.session().equals(waiting.session())
-                    && cluster.bus().loop() instanceof EventLoop loop) {
+            Binding now = waiting(known);
+            if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
                 resume(new NoStream(loop), now, null);
             }
         });

@@ -546,4 +546,15 @@ final class HeirsTest {
         bob.expectMessage("2");
         resumed(carol, 2, id, 1, 0).expectMessage("2");
     }
+
+    /** So does a node that starts, and reads the log again: it has no copy, and is not to end what has gone on without it. */
+    @Test
+    void aNodeThatDoesNotServeEndsNoSessionOfWhichItReads() throws Exception {
+        cluster.node(0).swallows = HeirLink::isFrame;
+        enabled(alice);
+        cluster.node(1).serving = false;
+        loses(0);
+        cluster.settle();
+        assertNotNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
+    }
 }
