@@ -26,6 +26,11 @@ public interface Heirs {
         public CompletionStage<Void> inherits(Heir heir) {
             return CompletableFuture.completedFuture(null);
         }
+
+        @Override
+        public CompletionStage<Void> willing(boolean now) {
+            return CompletableFuture.completedFuture(null);
+        }
     };
 
     /**
@@ -36,4 +41,7 @@ public interface Heirs {
 
     /** The heir knows everything. Completes when the cluster knows that. */
     CompletionStage<Void> inherits(Heir heir);
+
+    /** Whether this node keeps what others tell it, in its present epoch: one that has not said so is nobody's heir. */
+    CompletionStage<Void> willing(boolean now);
 }

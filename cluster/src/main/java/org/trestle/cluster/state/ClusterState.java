@@ -160,7 +160,8 @@ public final class ClusterState implements StateMachine {
         }
         news |= Levels.say(change, rows, member, Levels.OWN);
         for (NodeId gone : nodes.removed()) {
-            for (String key : List.of(StateBudget.key(gone), Levels.key(gone), StateHeirs.key(gone))) {
+            for (String key : List.of(
+                    StateBudget.key(gone), Levels.key(gone), StateHeirs.key(gone), StateHeirs.willingKey(gone))) {
                 if (rows.get(key) != null) {
                     change.delete(StateBudget.TABLE, key);
                     news = true;

@@ -17,8 +17,11 @@ final class Levels {
     /** Sessions can wait for their clients, and move ({@link StateHeirs}). */
     static final int HEIRS = 2;
 
+    /** A member says whether it can be an heir. Between these two is {@link Cluster#RECEIPTS}. */
+    static final int WILLING = 4;
+
     /** Of this release. */
-    static final int OWN = Cluster.RECEIPTS;
+    static final int OWN = WILLING;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";
@@ -46,7 +49,7 @@ final class Levels {
                 .orElse(FIRST);
     }
 
-    private static int of(@Nullable Row row) {
+    static int of(@Nullable Row row) {
         String text = row == null ? "" : new String(row.value(), StandardCharsets.US_ASCII);
         return text.matches("[1-9][0-9]{0,5}") ? Integer.parseInt(text) : FIRST;
     }

@@ -16,7 +16,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Chooses the heir of a node: the next member that is up, in the order of the ids, and no other one as long as that one is up.
+ * Chooses the heir of a node: the next member that is up and willing, in the order of the ids, and no other one as long as it is.
  * The machine reads the rows written here when it ends a node, so all decide alike. Nobody inherits while a member does not know
  * sessions that wait ({@link Levels#HEIRS}).
  */
@@ -57,6 +57,10 @@ public final class StateHeirs implements Heirs {
         return PREFIX + node;
     }
 
+    static String willingKey(NodeId node) {
+        return "willing/" + node;
+    }
+
     /** Null when nobody inherits. */
     static @Nullable Heir read(@Nullable Row row) {
         String[] words =
@@ -83,12 +87,12 @@ public final class StateHeirs implements Heirs {
             return null;
         }
         Heir present = heir;
-        if (present != null && epochs.up(present.node()) && epochs.epoch(present.node()) == present.epoch()) {
+        if (present != null && isWilling(present.node()) && epochs.epoch(present.node()) == present.epoch()) {
             return present;
         }
         List<NodeId> others = new ArrayList<>();
         for (MemberRecord member : state.members()) {
-            if (epochs.up(member.id()) && !member.id().equals(own)) {
+            if (isWilling(member.id()) && !member.id().equals(own)) {
                 others.add(member.id());
             }
         }
@@ -97,8 +101,20 @@ public final class StateHeirs implements Heirs {
                 .filter(other -> other.compareTo(own) > 0)
                 .findFirst()
                 .or(() -> others.stream().findFirst())
-                .map(other -> new Heir(other, epochs.epoch(other)))
+                .map(this::present)
                 .orElse(null);
+    }
+
+    /** Members of earlier releases do not say it. */
+    private boolean isWilling(NodeId node) {
+        SortedRows rows = state.tables().table(StateBudget.TABLE);
+        return state.epochs().up(node)
+                && (Levels.of(rows.get(Levels.key(node))) < Levels.WILLING
+                        || present(node).equals(read(rows.get(willingKey(node)))));
+    }
+
+    private Heir present(NodeId node) {
+        return new Heir(node, state.epochs().epoch(node));
     }
 
     @Override
@@ -111,9 +127,29 @@ public final class StateHeirs implements Heirs {
 
     @Override
     public CompletionStage<Void> inherits(Heir known) {
-        byte[] row = (known.node() + " " + known.epoch()).getBytes(StandardCharsets.US_ASCII);
-        return tables.commit(
-                        Change.of().put(StateBudget.TABLE, key(self.get()), row).build())
-                .thenAccept(done -> {});
+        return commit(Change.of().put(StateBudget.TABLE, key(self.get()), row(known)));
+    }
+
+    @Override
+    public CompletionStage<Void> willing(boolean now) {
+        Heir own = present(self.get());
+        if (now) {
+            return commit(Change.of().put(StateBudget.TABLE, willingKey(own.node()), row(own)));
+        }
+        Change.Builder change = Change.of().delete(StateBudget.TABLE, willingKey(own.node()));
+        for (Row each : tables.rows(StateBudget.TABLE, PREFIX)) {
+            if (own.equals(read(each))) {
+                change.delete(StateBudget.TABLE, each.key());
+            }
+        }
+        return commit(change);
+    }
+
+    private static byte[] row(Heir heir) {
+        return (heir.node() + " " + heir.epoch()).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private CompletionStage<Void> commit(Change.Builder change) {
+        return tables.commit(change.build()).thenAccept(done -> {});
     }
 }

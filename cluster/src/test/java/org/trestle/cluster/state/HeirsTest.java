@@ -26,7 +26,7 @@ final class HeirsTest {
     void begin() {
         machine.up(C, 3);
         for (NodeId node : List.of(A, B, C)) {
-            level(node, Levels.OWN);
+            level(node, Levels.HEIRS);
         }
         journal = Journal.of(machine.state);
     }
@@ -149,7 +149,7 @@ final class HeirsTest {
                 new StateHeirs(machine.state, new StateTables(machine.state, () -> null, index -> null), () -> B);
         List<String> chosen = new java.util.ArrayList<>();
         heirs.follow(heir -> chosen.add(heir == null ? "nobody" : heir.node().toString()));
-        level(B, Levels.OWN);
+        level(B, Levels.HEIRS);
         lost(C);
         machine.up(C, 3);
         lost(A);

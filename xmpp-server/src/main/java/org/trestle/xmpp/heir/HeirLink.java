@@ -43,6 +43,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     private final AtomicBoolean telling = new AtomicBoolean();
     private final List<Subscription> subscriptions;
     private volatile @Nullable Heir heir;
+    private volatile boolean closed;
 
     /** {@code limits}: of what waits for a client. */
     public HeirLink(
@@ -98,6 +99,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     /** The sessions of a node that was fenced go on elsewhere, with what the heir had heard until then. */
     private void serving(boolean now) {
         if (now) {
+            offer();
             return;
         }
         for (EventLoop loop : endpoints.loops()) {
@@ -106,6 +108,16 @@ public final class HeirLink implements Copies, AutoCloseable {
                     session.stopTelling();
                 }
             }));
+        }
+    }
+
+    private void offer() {
+        if (!closed && cluster.serving()) {
+            cluster.heirs().willing(true).whenComplete((done, failed) -> {
+                if (failed != null) {
+                    timers.after(AGAIN, this::offer);
+                }
+            });
         }
     }
 
@@ -240,7 +252,9 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     @Override
     public void close() {
+        closed = true;
         heir = null;
         subscriptions.forEach(Subscription::close);
+        cluster.heirs().willing(false);
     }
 }

@@ -557,4 +557,16 @@ final class HeirsTest {
         cluster.settle();
         assertNotNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
     }
+
+    @Test
+    void aNodeWhoseXmppIsDisabledIsNobodysHeir() throws Exception {
+        String id = enabled(alice);
+        cluster.node(1).core.close("disabled", false);
+        cluster.node(1).core.closeRouter(false);
+        Peer carol = cluster.node(2).client("carol", "c");
+        carol.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        loses(0);
+        resumed(alice, 2, id, 0, 0).expectMessage("1");
+    }
 }
