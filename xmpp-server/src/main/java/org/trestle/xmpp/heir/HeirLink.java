@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Heirs.Heir;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
@@ -33,6 +34,9 @@ public final class HeirLink implements Copies, AutoCloseable {
     private static final String COPY = "session-copy";
     private static final String HAS = "session-has";
     private static final Duration AGAIN = Duration.ofSeconds(1);
+
+    /** Members that have nothing else to say ask each other more often than that. */
+    private static final Duration SILENT = Duration.ofMillis(550);
 
     private final Cluster cluster;
     private final Endpoints endpoints;
@@ -180,8 +184,20 @@ public final class HeirLink implements Copies, AutoCloseable {
         return known != null ? known : byLoop.computeIfAbsent(loop, this::fresh);
     }
 
+    /** Whether something has come from the heir lately, over any link. */
+    private boolean isHeard() {
+        Heir known = heir;
+        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+            Duration silence = peer.lastHeard();
+            if (known != null && peer.id().equals(known.node())) {
+                return silence != null && silence.compareTo(SILENT) < 0;
+            }
+        }
+        return false;
+    }
+
     private LoopWords fresh(EventLoop loop) {
-        Unconfirmed unconfirmed = new Unconfirmed(loop, timers, cluster.tables()::barrier);
+        Unconfirmed unconfirmed = new Unconfirmed(loop, timers, this::isHeard, cluster.tables()::barrier);
         return new LoopWords(loop, cluster.bus(), unconfirmed, () -> heir, this::refused);
     }
 

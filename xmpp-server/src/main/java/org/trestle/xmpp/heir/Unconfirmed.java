@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.trestle.cluster.time.Timers;
 
@@ -13,20 +14,25 @@ import org.trestle.cluster.time.Timers;
  * to be lost, and a majority tells which: a node that still gets an entry into the log goes on without it. Confined to that loop.
  */
 final class Unconfirmed {
-    /** An heir that has confirmed nothing for so long is silent. */
-    private static final Duration SILENCE = Duration.ofMillis(200);
+    private static final Duration LOOK = Duration.ofMillis(200);
+
+    /** Looks without a confirmation from an heir that is heard: longer than it takes to replace a link that is stuck. */
+    private static final int PATIENCE = 25;
 
     private final Executor loop;
     private final Timers timers;
+    private final BooleanSupplier isHeard;
     private final Supplier<CompletionStage<?>> majority;
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private long done;
+    private int looks;
     private boolean watching;
 
-    /** {@code majority}: asks one, and completes with its answer. */
-    Unconfirmed(Executor loop, Timers timers, Supplier<CompletionStage<?>> majority) {
+    /** {@code isHeard}: whether the heir is; {@code majority}: asks one, and completes with its answer. */
+    Unconfirmed(Executor loop, Timers timers, BooleanSupplier isHeard, Supplier<CompletionStage<?>> majority) {
         this.loop = loop;
         this.timers = timers;
+        this.isHeard = isHeard;
         this.majority = majority;
     }
 
@@ -44,6 +50,11 @@ final class Unconfirmed {
 
     /** Runs those of the first {@code count} that still wait. */
     void confirm(long count) {
+        looks = 0;
+        run(count);
+    }
+
+    private void run(long count) {
         while (done < count) {
             done++;
             tasks.remove().run();
@@ -54,12 +65,12 @@ final class Unconfirmed {
         watching = !tasks.isEmpty();
         if (watching) {
             long before = done;
-            timers.after(SILENCE, () -> loop.execute(() -> look(before)));
+            timers.after(LOOK, () -> loop.execute(() -> look(before)));
         }
     }
 
     private void look(long before) {
-        if (done != before) {
+        if (done != before || (++looks < PATIENCE && isHeard.getAsBoolean())) {
             watch();
             return;
         }
@@ -68,7 +79,7 @@ final class Unconfirmed {
                 .whenCompleteAsync(
                         (answer, failed) -> {
                             if (failed == null && done == before) {
-                                confirm(count);
+                                run(count);
                             }
                             watch();
                         },

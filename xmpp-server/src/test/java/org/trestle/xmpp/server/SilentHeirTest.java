@@ -28,6 +28,7 @@ final class SilentHeirTest {
         id = alice.enable(true, 0);
         cluster.settle();
         node.unconfirmed = true;
+        cluster.node(1).silence = Duration.ofSeconds(1);
         node.swallows = HeirLink::isFrame;
     }
 
@@ -39,8 +40,10 @@ final class SilentHeirTest {
     /** How many stanzas alice gets in the next second. */
     private int aSecond() throws Exception {
         cluster.settle();
-        cluster.timers.advance(Duration.ofSeconds(1));
-        cluster.settle();
+        for (int i = 0; i < 5; i++) {
+            cluster.timers.advance(Duration.ofMillis(200));
+            cluster.settle();
+        }
         return alice.drained();
     }
 
@@ -73,6 +76,14 @@ final class SilentHeirTest {
         cluster.settle();
         assertEquals(0, alice.drained());
         assertEquals(2, aSecond());
+    }
+
+    @Test
+    void anHeirThatIsHeardIsWaitedForButNotForEver() throws Exception {
+        cluster.node(1).silence = Duration.ZERO;
+        bob.chat(alice.jid, "1");
+        assertEquals(0, aSecond() + aSecond() + aSecond() + aSecond());
+        assertEquals(1, aSecond() + aSecond());
     }
 
     @Test

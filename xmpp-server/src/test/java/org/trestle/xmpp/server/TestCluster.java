@@ -233,6 +233,9 @@ final class TestCluster implements AutoCloseable {
         /** What it sends and nobody gets. */
         volatile Predicate<ByteBuf> swallows = frame -> false;
 
+        /** For how long the others have not heard it. */
+        volatile Duration silence = Duration.ZERO;
+
         volatile boolean cutOff;
         volatile boolean congested;
         volatile boolean serving = true;
@@ -507,7 +510,7 @@ final class TestCluster implements AutoCloseable {
                             new NodeAddress("127.0.0.1", 5222),
                             true,
                             !node.dead,
-                            Duration.ZERO))
+                            node.silence))
                     .toList();
             return new ClusterStatus(id, true, leads ? Role.LEADER : Role.FOLLOWER, 1, id, null, null, 0, peers);
         }
