@@ -1,11 +1,13 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -104,5 +106,28 @@ final class PartitionIT {
             network.cable(node, true);
         }
         cluster.awaitWhole();
+        Await.untilTrue(
+                Await.SOON,
+                () -> "no link that its node has given up stays open at the other one",
+                () -> links("sport") == links("dport"));
+    }
+
+    /** Connections of all nodes that have the port for nodes at this end. */
+    private long links(String end) {
+        long count = 0;
+        for (int node = 1; node <= 3; node++) {
+            List<String> command = new ArrayList<>(network.wrapper(node));
+            command.addAll(List.of(
+                    "ss",
+                    "-Htn",
+                    "state",
+                    "established",
+                    end + " = :" + cluster.node(node).clusterPort()));
+            count += assertDoesNotThrow(() -> Shell.run(command.toArray(String[]::new)))
+                    .lines()
+                    .count();
+        }
+        assertTrue(count > 0);
+        return count;
     }
 }
