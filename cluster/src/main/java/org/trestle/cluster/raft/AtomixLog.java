@@ -121,7 +121,9 @@ final class AtomixLog implements ReplicatedLog {
         handOver = new HandOver(raft, link, clock, timers, aside);
         Ballot ballot = new Ballot(raft, guards, clock, timers, abandoned, setting.tuning());
         handler = new RaftHandler(
-                raft, new RaftHandler.Parts(appends, ballot, handOver, clock, replica, space, options.halt(), timers));
+                raft,
+                new RaftHandler.Parts(
+                        appends, ballot, handOver, upkeep.heartbeats(), clock, replica, space, options.halt(), timers));
         view = new LogView(raft, handler, clock, replica, link, handOver, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);

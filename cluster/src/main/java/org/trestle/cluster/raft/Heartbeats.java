@@ -1,5 +1,6 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.roles.LeaderRole;
@@ -64,6 +65,15 @@ final class Heartbeats {
             }
         }
         timers.after(between.plusNanos(longer), () -> beat(role));
+    }
+
+    /** A member that has just started need not wait for the next round. On the Raft thread. */
+    void greet(MemberId back) {
+        LeaderRole role = leader;
+        RaftMemberContext member = raft.getCluster().getMemberState(back);
+        if (role != null && member != null) {
+            append(role, member);
+        }
     }
 
     private void append(LeaderRole role, RaftMemberContext member) {

@@ -37,7 +37,7 @@ final class RaftHandler {
     /** Asks the leader who votes, as it has it on disk; the answer is the ids, separated by spaces. */
     static final String VOTERS = "voters";
 
-    /** From a node that has just started: hearing it is all that is wanted. */
+    /** From a node that has just started: a leader answers with a heartbeat. */
     static final String HELLO = "hello";
 
     /** By the name that operators know from the log. */
@@ -52,6 +52,7 @@ final class RaftHandler {
             Appends appends,
             Ballot ballot,
             HandOver handOver,
+            Heartbeats heartbeats,
             QuorumClock clock,
             ReplicatedMachine replica,
             DiskSpace space,
@@ -152,7 +153,7 @@ final class RaftHandler {
             case VOTERS -> {
                 return voters();
             }
-            case HELLO -> LOG.debug("node={} is back", from.id());
+            case HELLO -> parts.heartbeats.greet(from);
             default -> throw new IllegalArgumentException("unexpected word " + word);
         }
         return CompletableFuture.completedFuture("");

@@ -176,6 +176,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
             tied = true;
             Ending.watch(open.channel());
             known.ties().began();
+            context.called.accept(known.node());
         }
         cancelDeadline();
         decoder.limit(context.limits.frameBytes());

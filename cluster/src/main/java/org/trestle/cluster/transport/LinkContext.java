@@ -38,6 +38,9 @@ final class LinkContext {
     final Map<String, BiConsumer<NodeId, ByteBuf>> tellHandlers = new ConcurrentHashMap<>();
     final List<Consumer<NodeId>> refusedListeners = new CopyOnWriteArrayList<>();
 
+    /** Told of a peer that has dialled this node. */
+    volatile Consumer<NodeId> called = node -> {};
+
     /** Peers whose version of the protocol this node does not speak: each is complained of once. */
     private final Set<NodeId> foreign = ConcurrentHashMap.newKeySet();
 

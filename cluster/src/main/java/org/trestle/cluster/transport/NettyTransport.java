@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -60,6 +61,15 @@ public final class NettyTransport implements PeerTransport {
                 loops.add(new LoopLinks(context, loop));
             }
         }
+        context.called = this::callBack;
+    }
+
+    /** It is there again: links to it need not wait for the end of their pauses. */
+    private void callBack(NodeId node) {
+        Stream.<DialledLink>concat(
+                        Stream.ofNullable(requestLinks.get(node)),
+                        loops.stream().flatMap(loop -> Stream.ofNullable(loop.to(node))))
+                .forEach(link -> link.loop().execute(link::connect));
     }
 
     /** Opens the cluster port; fails with an {@link java.io.IOException} that names it, and what to do. */
