@@ -197,7 +197,9 @@ final class HistoriesIT {
     private void happen(Fault fault) throws IOException, InterruptedException {
         int node = fault.node(random);
         String name = scene.cluster().node(node).name();
+        people.goHome();
         pause(500 + random.nextInt(1000));
+        awaitPeople();
         fault.begin(scene, node);
         List<String> words = new ArrayList<>(List.of(fault.toString()));
         if (fault.isAlone()) {

@@ -1,5 +1,6 @@
 package org.trestle.deploy.bridge;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -112,6 +113,13 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
     /** Everybody is connected. */
     public boolean isComplete() {
         return people.values().stream().allMatch(person -> person.node() != null);
+    }
+
+    /** Each goes back to his own node: after some failures all would be with the same one. */
+    public void goHome() throws IOException {
+        for (Person each : people.values()) {
+            each.goHome();
+        }
     }
 
     /** Logins and goodbyes count from now on. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLSocketFactory;
 import javax.xml.stream.XMLInputFactory;
@@ -83,7 +84,7 @@ final class Person {
     private volatile @Nullable Socket socket;
     private volatile @Nullable InetSocketAddress node;
     private volatile boolean closed;
-    private int next;
+    private final AtomicInteger next = new AtomicInteger();
 
     /** {@code room}: its address, or null for none; the person's own name is its name there. */
     Person(
@@ -144,8 +145,17 @@ final class Person {
         }
     }
 
+    /** Goes on with the node that it prefers, as after a lost connection, unless it is there. */
+    void goHome() throws IOException {
+        Socket connection = socket;
+        if (connection != null && node != null && !nodes.get(0).equals(node)) {
+            next.set(0);
+            connection.close();
+        }
+    }
+
     private void live() {
-        InetSocketAddress target = nodes.get(next++ % nodes.size());
+        InetSocketAddress target = nodes.get(next.getAndIncrement() % nodes.size());
         String why = "closed by the node";
         try {
             run(target);
