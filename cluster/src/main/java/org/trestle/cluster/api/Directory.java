@@ -91,6 +91,11 @@ public interface Directory {
     /** All bindings of an account, oldest first; empty when none. */
     List<Binding> bindings(String account);
 
+    /** The sessions that wait with this node for their clients; costs a pass over all. */
+    default List<Binding> waiting() {
+        return List.of();
+    }
+
     /** The active connection of a component, or null when there is none. */
     @Nullable
     Attachment active(String domain);

@@ -102,12 +102,12 @@ public final class ClusterState implements StateMachine {
         } else if (command instanceof Command.Detach detach) {
             return sessions.detach(index, detach);
         } else if (command instanceof Command.NodeUp up) {
-            return node(up.member().id(), nodes.up(index, up.member()));
+            return node(up.member().id(), nodes.up(index, up.member()), true);
         } else if (command instanceof Command.NodeLost lost) {
-            return node(lost.node(), nodes.lost(index, lost.node(), lost.epoch()));
+            return node(lost.node(), nodes.lost(index, lost.node(), lost.epoch()), false);
         } else {
             NodeId gone = ((Command.NodeGone) command).node();
-            return node(gone, nodes.gone(index, gone));
+            return node(gone, nodes.gone(index, gone), false);
         }
     }
 
@@ -115,8 +115,10 @@ public final class ClusterState implements StateMachine {
         return Reply.of(Reply.Status.DEPOSED, index);
     }
 
-    private Reply node(NodeId node, NodeView.Outcome outcome) {
-        Runnable ended = outcome.ends() ? sessions.end(node, heir(node)) : () -> {};
+    /** {@code isBack}: it begins its next epoch with this entry. */
+    private Reply node(NodeId node, NodeView.Outcome outcome, boolean isBack) {
+        Runnable ended =
+                outcome.ends() ? sessions.end(node, heir(node), isBack && level() >= Levels.WILLING) : () -> {};
         outcome.begins().run();
         ended.run();
         limit();
@@ -130,7 +132,9 @@ public final class ClusterState implements StateMachine {
         return heir != null
                         && level() >= Levels.HEIRS
                         && !heir.node().equals(node)
-                        && nodes.current(heir.node(), heir.epoch())
+                        && (level() >= Levels.WILLING
+                                ? nodes.unbroken(heir.node(), heir.epoch())
+                                : nodes.current(heir.node(), heir.epoch()))
                 ? heir.node()
                 : null;
     }

@@ -17,7 +17,10 @@ final class Levels {
     /** Sessions can wait for their clients, and move ({@link StateHeirs}). */
     static final int HEIRS = 2;
 
-    /** A member says whether it can be an heir. Between these two is {@link Cluster#RECEIPTS}. */
+    /**
+     * After {@link Cluster#RECEIPTS}: a member says whether it can be an heir, and stays one when it begins another epoch without having
+     * been lost.
+     */
     static final int WILLING = 4;
 
     /** Of this release. */

@@ -77,6 +77,12 @@ final class NodeView implements NodeEpochs {
         return record != null && record.up() && record.epoch == epoch;
     }
 
+    /** Whether the node is up, and was not declared lost since {@code epoch} began: it may have begun others. */
+    boolean unbroken(NodeId node, long epoch) {
+        NodeRecord record = records.get(node);
+        return record != null && record.up() && record.lostAt < epoch;
+    }
+
     List<MemberRecord> members() {
         return members;
     }

@@ -196,9 +196,9 @@ final class SessionView {
 
     /**
      * Ends all that the node has, but with an heir its sessions wait there; the returned task tells it. What the node itself has
-     * kept for others ends: nobody else can go on with it.
+     * kept for others ends, unless it {@code keeps} it: nobody else can go on with that.
      */
-    Runnable end(NodeId node, @Nullable NodeId heir) {
+    Runnable end(NodeId node, @Nullable NodeId heir, boolean keeps) {
         List<Binding> left =
                 heir == null ? List.of() : bindings(binding -> binding.node().equals(node) && !binding.waiting());
         List<Binding> waiting = new ArrayList<>();
@@ -208,7 +208,7 @@ final class SessionView {
                 replace(left.get(i), waiting.get(i));
             }
         }
-        List<Binding> bindings = bindings(binding -> binding.node().equals(node));
+        List<Binding> bindings = bindings(binding -> binding.node().equals(node) && !(keeps && binding.waiting()));
         List<Attachment> attachments = components.values().stream()
                 .flatMap(List::stream)
                 .filter(attachment -> attachment.node().equals(node))
@@ -256,7 +256,7 @@ final class SessionView {
         view.keySet().retainAll(content.keySet());
     }
 
-    private List<Binding> bindings(Predicate<Binding> filter) {
+    List<Binding> bindings(Predicate<Binding> filter) {
         return accounts.values().stream()
                 .flatMap(List::stream)
                 .filter(filter)

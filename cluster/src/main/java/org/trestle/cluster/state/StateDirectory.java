@@ -204,6 +204,13 @@ public final class StateDirectory implements Directory {
     }
 
     @Override
+    public List<Binding> waiting() {
+        NodeId own = self.get();
+        return state.sessions()
+                .bindings(binding -> binding.waiting() && binding.node().equals(own));
+    }
+
+    @Override
     public @Nullable Attachment active(String domain) {
         List<Attachment> attachments = state.sessions().attachments(domain);
         return attachments.isEmpty() ? null : attachments.get(0);

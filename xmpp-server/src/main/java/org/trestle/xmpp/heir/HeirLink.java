@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -56,7 +56,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         this.endpoints = endpoints;
         this.timers = timers;
         this.keeper = new CopyKeeper(cluster, endpoints, switchboard, timers, limits);
-        this.safety = new Safety(then -> onAllLoops(words -> {}, then));
+        this.safety = new Safety(then -> onAllLoops(LoopWords::whenHad, then));
         endpoints.absent(keeper);
         keeper.begin();
         subscriptions = List.of(
@@ -104,6 +104,10 @@ public final class HeirLink implements Copies, AutoCloseable {
     private void serving(boolean now) {
         if (now) {
             offer();
+            Heir known = heir;
+            if (known != null) {
+                tellAll(known);
+            }
             return;
         }
         for (EventLoop loop : endpoints.loops()) {
@@ -125,22 +129,30 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
+    /** A node that does not serve tells nothing: its sessions are for the heir that it had. */
     private void tellAll(Heir to) {
+        if (!cluster.serving()) {
+            return;
+        }
         onAllLoops(
-                words -> {
+                (words, done) -> {
                     words.forget();
                     endpoints.on(words.loop(), endpoint -> {
                         if (endpoint instanceof ClientSession session && session.isResumable() && session.isTold()) {
                             whole(session);
                         }
                     });
+                    words.whenHeard(done);
                 },
                 () -> inherits(to));
     }
 
     private void inherits(Heir known) {
+        if (!cluster.serving() || !known.equals(heir)) {
+            return;
+        }
         cluster.heirs().inherits(known).whenComplete((done, failed) -> {
-            if (failed != null && known.equals(heir)) {
+            if (failed != null) {
                 timers.after(AGAIN, () -> inherits(known));
             }
         });
@@ -159,8 +171,8 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
-    /** Runs {@code then} when others have had what all loops have sent until now, with what {@code work} says. */
-    private void onAllLoops(Consumer<LoopWords> work, Runnable then) {
+    /** Runs {@code then} when {@code work} has said on each loop that it is done. */
+    private void onAllLoops(BiConsumer<LoopWords, Runnable> work, Runnable then) {
         Collection<EventLoop> loops = endpoints.loops();
         AtomicInteger left = new AtomicInteger(loops.size() + 1);
         Runnable done = () -> {
@@ -169,12 +181,7 @@ public final class HeirLink implements Copies, AutoCloseable {
             }
         };
         for (EventLoop loop : loops) {
-            loop.execute(() -> {
-                LoopWords words = words(loop);
-                work.accept(words);
-                words.flush();
-                cluster.bus().onHad(done);
-            });
+            loop.execute(() -> work.accept(words(loop), done));
         }
         done.run();
     }

@@ -59,7 +59,7 @@ final class LoopWords {
     private ByteBuf batch() {
         ByteBuf out = batch;
         if (out == null) {
-            out = ByteBufAllocator.DEFAULT.buffer(1024).writeByte(FRAME);
+            out = frame();
             batch = out;
         }
         plan();
@@ -91,7 +91,26 @@ final class LoopWords {
         }
     }
 
-    void flush() {
+    /** Runs {@code task} when all others have had what this loop has sent until now. */
+    void whenHad(Runnable task) {
+        flush();
+        bus.onHad(task);
+    }
+
+    /** The same for the heir alone; never when that is lost first. */
+    void whenHeard(Runnable task) {
+        flush();
+        Heir to = heir.get();
+        if (to != null && bus.sendUrgently(to.node(), frame(), task) == NodeBus.Verdict.UNREACHABLE) {
+            refused.run();
+        }
+    }
+
+    private static ByteBuf frame() {
+        return ByteBufAllocator.DEFAULT.buffer(1024).writeByte(FRAME);
+    }
+
+    private void flush() {
         planned = true; // what is written now goes out with the rest
         List<ClientSession> now = touched;
         if (!now.isEmpty()) {

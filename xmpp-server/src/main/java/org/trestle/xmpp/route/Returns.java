@@ -72,7 +72,7 @@ final class Returns {
         if (to == null) {
             throw new IllegalArgumentException("a stanza on the bus has a receiver");
         }
-        Binding survivor = domains.test(to.domain()) ? survivor(to, carried.endpoint(), back) : null;
+        Binding survivor = domains.test(to.domain()) ? survivor(to, carried, back) : null;
         if (survivor != null) {
             goesOn(survivor, carried, back);
         } else if (back.had()) {
@@ -89,10 +89,13 @@ final class Returns {
     }
 
     /** The session that it was sent to, when that has outlived the node; null when it has not. */
-    private @Nullable Binding survivor(Jid to, @Nullable String endpoint, NodeBus.Returned back) {
+    private @Nullable Binding survivor(Jid to, Frame.Carried carried, NodeBus.Returned back) {
+        String endpoint = carried.endpoint();
+        // Its node may have lost its majority with this one, and the entry that says so is yet to come.
+        boolean isNumbered = carried.number() != 0;
         Binding now = present(to, endpoint);
         return now != null
-                        && (now.waiting() || !now.node().equals(back.node()))
+                        && (now.waiting() || !now.node().equals(back.node()) || isNumbered)
                         && (endpoint != null || now.index() <= back.position())
                 ? now
                 : null;

@@ -182,7 +182,9 @@ final class ServerCore {
     }
 
     private void serving(boolean now) {
-        if (!now) {
+        if (now) {
+            sessions.serves();
+        } else {
             StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, NO_CLUSTER);
             sessions.letGo(error);
             components.end(error);

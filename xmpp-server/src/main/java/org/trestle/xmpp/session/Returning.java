@@ -177,17 +177,27 @@ final class Returning implements Directory.Listener {
             return;
         }
         if (copies.keeps(after.session())) {
-            takeSoon(after);
+            inherit(after);
+        } else {
+            cluster.bus().whenSilent(before.node(), () -> inherit(after));
+        }
+    }
+
+    /** This node serves again, and sees to what has come to wait here meanwhile. */
+    void serves() {
+        cluster.directory().waiting().forEach(this::inherit);
+    }
+
+    /** Not before it serves: a node that starts reads old entries again, of sessions that have long gone on elsewhere. */
+    private void inherit(Binding known) {
+        if (!cluster.serving() || waiting(known) == null) {
             return;
         }
-        cluster.bus().whenSilent(before.node(), () -> {
-            if (copies.keeps(after.session())) {
-                takeSoon(after);
-            } else if (cluster.serving() && waiting(after) != null) {
-                // A node that starts reads old entries again, of sessions that have long gone on elsewhere.
-                sessions.giveBack(jid(after), after.session());
-            }
-        });
+        if (copies.keeps(known.session())) {
+            takeSoon(known);
+        } else {
+            sessions.giveBack(jid(known), known.session());
+        }
     }
 
     /** Null when it does not wait here any more. */

@@ -299,6 +299,11 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
     }
 
+    /** This node serves, for the first time or again. */
+    public void serves() {
+        returning.serves();
+    }
+
     /** This node can do nothing for its sessions any more: those that can go on elsewhere lose their connection, the others end. */
     public void letGo(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {

@@ -556,6 +556,8 @@ final class HeirsTest {
         loses(0);
         cluster.settle();
         assertNotNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
+        cluster.node(1).serve(true);
+        assertNull(cluster.node(2).directory.binding("alice@trestle.test", "a"), "this one does still wait there");
     }
 
     @Test

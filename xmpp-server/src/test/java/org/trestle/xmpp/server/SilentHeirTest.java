@@ -2,6 +2,7 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -114,5 +115,32 @@ final class SilentHeirTest {
         node.lanes.get(0).execute(() -> node.giveBack(node.id));
         again.expectMessage("2");
         again.expectNothing();
+    }
+
+    @Test
+    void sessionsOutliveAMomentInWhichNoNodeHasAMajority() throws Exception {
+        String bobs = bob.enable(true, 0);
+        cluster.node(1).client("carol", "c");
+        cluster.node(2).remembers = true;
+        bob.chat(alice.jid, "1");
+        cluster.settle();
+        cluster.nodes.forEach(each -> each.serve(false));
+        cluster.settle();
+        node.unconfirmed = false;
+        node.swallows = frame -> false;
+        for (TestCluster.Node each : cluster.nodes) {
+            each.beginAnew();
+        }
+        cluster.node(2).lanes.get(0).execute(() -> cluster.node(2).giveBack(node.id));
+
+        // Hers waited with an heir that began anew afterwards; his heir had done so before.
+        Peer her = new Peer(cluster.loop(), BareJid.of("alice@trestle.test"));
+        assertInstanceOf(ResumeResult.Resumed.class, alice.resume(node, her, id, 0));
+        her.expectMessage("1");
+        Peer him = new Peer(cluster.loop(), BareJid.of("bob@trestle.test"));
+        assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), him, bobs, 0));
+        him.chat(alice.jid, "2");
+        her.expectMessage("2");
+        assertNull(node.directory.binding("carol@trestle.test", "c"), "she could not go on");
     }
 }

@@ -210,6 +210,7 @@ final class TestCluster implements AutoCloseable {
         final ServerCore core;
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
+        private final MemberRecord member;
         /** What the operator was told of those who were refused. */
         final List<String> refusals = new CopyOnWriteArrayList<>();
 
@@ -252,11 +253,8 @@ final class TestCluster implements AutoCloseable {
             directory = new StateDirectory(state, () -> end, () -> id, others);
             heirs = new StateHeirs(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
-            epoch = new StateNodes(() -> end)
-                    .up(new MemberRecord(id, "node" + index, address, address))
-                    .toCompletableFuture()
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
-                    .index();
+            member = new MemberRecord(id, "node" + index, address, address);
+            epoch = up();
             ClusterKey key = new ClusterKey(tables, new SecureRandom());
             key.ensure().toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             callBridges = new TableCallBridges(tables, new SecureRandom());
@@ -302,6 +300,21 @@ final class TestCluster implements AutoCloseable {
         void serve(boolean now) {
             serving = now;
             servingListeners.forEach(listener -> listener.accept(now));
+        }
+
+        /** It has a majority again, and was not declared lost meanwhile. */
+        void beginAnew() throws Exception {
+            up();
+            serve(true);
+            settle();
+        }
+
+        private long up() throws Exception {
+            return new StateNodes(() -> end)
+                    .up(member)
+                    .toCompletableFuture()
+                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                    .index();
         }
 
         void congested(boolean now) {
