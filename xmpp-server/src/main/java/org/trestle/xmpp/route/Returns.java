@@ -92,10 +92,10 @@ final class Returns {
     private @Nullable Binding survivor(Jid to, Frame.Carried carried, NodeBus.Returned back) {
         String endpoint = carried.endpoint();
         // Its node may have lost its majority with this one, and the entry that says so is yet to come.
-        boolean isNumbered = carried.number() != 0;
+        boolean isInDoubt = back.had() && carried.number() != 0;
         Binding now = present(to, endpoint);
         return now != null
-                        && (now.waiting() || !now.node().equals(back.node()) || isNumbered)
+                        && (now.waiting() || !now.node().equals(back.node()) || isInDoubt)
                         && (endpoint != null || now.index() <= back.position())
                 ? now
                 : null;
