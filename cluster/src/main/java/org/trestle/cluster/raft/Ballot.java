@@ -111,7 +111,7 @@ final class Ballot {
             MemberId self = raft.getCluster().getMember().memberId();
             return now - clock.asLeader(self, raft.getCluster().getMembers(), now);
         }
-        return clock.leaderSilence(now);
+        return clock.leaderLags(now, raft.getElectionTimeout()) ? Long.MAX_VALUE : clock.leaderSilence(now);
     }
 
     private boolean isMember(MemberId candidate) {

@@ -6,6 +6,7 @@ import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
@@ -14,7 +15,8 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Makes a follower ask for an election as soon as nobody listens at the leader's address any more, rather than after
- * the election time-out. Followers take turns, so that they do not split the vote. Any thread.
+ * the election time-out, and when the leader {@linkplain QuorumClock#leaderLags lags}.
+ * Followers take turns, so that they do not split the vote. Any thread.
  */
 final class LeaderLoss {
     private static final Duration TURN = Duration.ofMillis(60);
@@ -28,6 +30,7 @@ final class LeaderLoss {
     /** A leader that is not heard for so long, and refuses connections, is gone. */
     private final Duration silence;
 
+    private final AtomicBoolean doubting = new AtomicBoolean();
     private volatile @Nullable RaftContext context;
     private volatile @Nullable MemberId refused;
 
@@ -56,6 +59,23 @@ final class LeaderLoss {
         if (refused != null) {
             refused = null;
         }
+        RaftContext raft = context;
+        RaftMember leader = raft == null ? null : lagging(raft);
+        if (raft != null && leader != null && doubting.compareAndSet(false, true)) {
+            later(raft, TURN.multipliedBy(1 + turn(raft, leader.memberId())), () -> {
+                doubting.set(false);
+                if (leader.equals(lagging(raft))) {
+                    election.run();
+                }
+            });
+        }
+    }
+
+    /** The leader, when it lags. */
+    private @Nullable RaftMember lagging(RaftContext raft) {
+        return raft.getState() == RaftContext.State.READY && clock.leaderLags(timers.nanos(), raft.getElectionTimeout())
+                ? raft.getLeader()
+                : null;
     }
 
     /** Nobody listens at {@code node}'s address. */

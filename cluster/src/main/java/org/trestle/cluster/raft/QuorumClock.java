@@ -2,6 +2,7 @@ package org.trestle.cluster.raft;
 
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -15,6 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * quorum has answered since. As follower: what the leader said of itself with its last message. Any thread.
  */
 final class QuorumClock {
+    /** In election time-outs; after one more a leader steps down by itself, which its followers may hear much later. */
+    private static final int LAG = 3;
+
     private final Map<MemberId, Long> acks = new ConcurrentHashMap<>();
     private volatile long leaderHeard;
     private volatile boolean everHeard;
@@ -66,6 +70,15 @@ final class QuorumClock {
      */
     long leaderSilence(long now) {
         return everHeard ? Math.min(now - leaderHeard, now - restsUntil) : Long.MAX_VALUE;
+    }
+
+    /**
+     * Whether the leader is heard, but so late that this follower's lease runs out all the same, as behind a line that is full. Who has
+     * been out of touch for much longer is the one who is coming back.
+     */
+    boolean leaderLags(long now, Duration election) {
+        long lag = now - carried.get() - 2 * rest;
+        return !leading && lag > LAG * election.toNanos() && lag < 2 * LAG * election.toNanos();
     }
 
     /** The leader is known to be gone: its last words protect it no longer. */

@@ -88,4 +88,27 @@ public final class BusyMachine {
             cluster.alive().forEach(cluster::kill);
         }
     }
+
+    /** The leader's line fills up. Returns the longest time for which one of the others knew of no quorum, in milliseconds. */
+    public static long outOfTouch(long seed, Path directory) {
+        BusyMachine machine = new BusyMachine(seed, directory);
+        EngineCluster cluster = machine.cluster;
+        try {
+            cluster.form();
+            cluster.timers.advance(MINUTE);
+            Node slow = machine.leader(null);
+            long longest = 0;
+            for (int millis = 0; millis < 1500; millis += 5) {
+                cluster.network.slow(slow.id, Duration.ofMillis(millis));
+                cluster.timers.advance(Duration.ofMillis(20));
+                for (Node other : cluster.alive()) {
+                    long silence = cluster.timers.nanos() - other.log().status().quorumHeard();
+                    longest = other == slow ? longest : Math.max(longest, silence);
+                }
+            }
+            return Duration.ofNanos(longest).toMillis();
+        } finally {
+            cluster.alive().forEach(cluster::kill);
+        }
+    }
 }

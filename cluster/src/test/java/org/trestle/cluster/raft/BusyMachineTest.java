@@ -50,4 +50,13 @@ final class BusyMachineTest {
         // Two may stand at once and share the votes: that costs one more election.
         assertTrue(killed.get(4) < 1200 && cut.get(4) < 1200, times);
     }
+
+    @Test
+    void aLeaderBehindAFullLineIsReplacedLongBeforeLeasesEnd() throws Exception {
+        Method outOfTouch = machine.getMethod("outOfTouch", long.class, Path.class);
+        for (long seed = 1; seed <= 5; seed++) {
+            long millis = (long) outOfTouch.invoke(null, seed, directory.resolve("slow" + seed));
+            assertTrue(millis < 1400, "seed " + seed + ": " + millis + " ms");
+        }
+    }
 }

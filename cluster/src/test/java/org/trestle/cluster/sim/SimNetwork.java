@@ -51,6 +51,7 @@ public final class SimNetwork {
     private Duration shortest = Duration.ofNanos(100_000);
     private Duration longest = Duration.ofMillis(2);
     private Faults faults = (subject, request, answer) -> Fate.ORDINARY;
+    private final Map<NodeId, Duration> slow = new HashMap<>();
     private long lost;
 
     public SimNetwork(SimTimers timers, long seed) {
@@ -62,6 +63,11 @@ public final class SimNetwork {
     public void latency(Duration from, Duration to) {
         shortest = from;
         longest = to;
+    }
+
+    /** All that this node sends and is sent takes so much longer. */
+    public void slow(NodeId node, Duration more) {
+        slow.put(node, more);
     }
 
     /** From now on these faults beside partitions and the dead. */
@@ -183,7 +189,8 @@ public final class SimNetwork {
     /** Runs {@code arrival} at {@code to} after all earlier messages of this subject; {@code loss} when it is lost. */
     void carry(SimPeer from, SimPeer to, String subject, Runnable arrival, Runnable loss) {
         Lane lane = new Lane(from.self(), to.self(), subject);
-        long due = Math.max(timers.nanos() + delay().toNanos(), arrivals.getOrDefault(lane, 0L) + 1);
+        Duration more = slow.getOrDefault(from.self(), slow.getOrDefault(to.self(), Duration.ZERO));
+        long due = Math.max(timers.nanos() + delay().plus(more).toNanos(), arrivals.getOrDefault(lane, 0L) + 1);
         arrivals.put(lane, due);
         timers.after(Duration.ofNanos(due - timers.nanos()), () -> {
             if (!reaches(from.self(), to.self()) || to.process().killed()) {
