@@ -150,7 +150,12 @@ final class Returning implements Directory.Listener {
         if (known.waiting()) {
             left.complete(true);
         } else {
-            copies.has(known.node(), known.session()).thenAccept(left::complete);
+            // A node that has it no longer may have left it to its heir a moment ago: the directory will tell.
+            copies.has(known.node(), known.session()).thenAccept(has -> {
+                if (has) {
+                    left.complete(true);
+                }
+            });
             lookWhetherLost(known, end, left);
         }
         return left;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -142,5 +143,29 @@ final class SilentHeirTest {
         him.chat(alice.jid, "2");
         her.expectMessage("2");
         assertNull(node.directory.binding("carol@trestle.test", "c"), "she could not go on");
+    }
+
+    /** The node that she comes to has not read yet that hers has begun anew. */
+    @Test
+    void aSessionThatItsNodeHasJustLeftToTheHeirIsResumed() throws Exception {
+        TestCluster.Node next = cluster.node(2);
+        cluster.log().lag(next.id, true);
+        node.serve(false);
+        cluster.settle();
+        node.beginAnew();
+        int asked = next.questions.get();
+        FutureTask<ResumeResult> result = new FutureTask<>(
+                () -> alice.resume(next, new Peer(cluster.loop(), BareJid.of("alice@trestle.test")), id, 0));
+        new Thread(result).start();
+        while (next.questions.get() == asked) {
+            cluster.settle();
+        }
+        cluster.settle();
+        cluster.log().lag(next.id, false);
+        while (!result.isDone()) {
+            cluster.timers.advance(Duration.ofMillis(50));
+            cluster.settle();
+        }
+        assertInstanceOf(ResumeResult.Resumed.class, result.get());
     }
 }
