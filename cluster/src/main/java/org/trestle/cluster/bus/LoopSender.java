@@ -201,7 +201,7 @@ final class LoopSender {
         takeBackOver();
         boolean waits = false;
         for (Outgoing link : links.values()) {
-            link.look(bus.isWritable(link.node()));
+            link.look(bus.isWritable(link.node()), bus.nanos());
             waits |= !link.isForgotten();
         }
         giveBack();

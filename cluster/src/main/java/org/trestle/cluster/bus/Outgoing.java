@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.NodeId;
 
@@ -19,13 +20,8 @@ final class Outgoing {
     /** Acknowledgements come every {@link IncomingFrames#PAUSE}; after so many looks without one something is wrong. */
     private static final int PATIENCE = 4;
 
-    /** After so many looks nobody asks any more for what was acknowledged: a second. */
-    private static final int KEPT = 20;
-    /** Of more than this less is kept: until the look after the next one. */
-    private static final int KEPT_BYTES = 1 << 20;
-
-    /** What the other node has not passed on is kept longer, but not for ever: earlier releases never say that they have. */
-    private static final int KEPT_UNPASSED = 30 * KEPT;
+    /** What the other node has not passed on is not kept for ever: earlier releases never say that they have. */
+    private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record Urgent(long number, Runnable had) {}
 
@@ -54,17 +50,15 @@ final class Outgoing {
     private final Predicate<ByteBuf> link;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * What the other node has acknowledged is kept for a while: it has to pass it on, to the node that would go on with the receiver's
+     * What the other node has acknowledged is kept until it has passed it on, to the node that would go on with the receiver's
      * session, and where these two do not hear each other it never does.
      */
-    private Deque<Sent> had = new ArrayDeque<>();
+    private final Deque<Sent> had = new ArrayDeque<>();
 
     private long hadBytes;
-    private int hadLooks;
 
-    private Deque<Sent> hadBefore = new ArrayDeque<>();
     private final Deque<Urgent> urgent = new ArrayDeque<>();
-    private long passed;
+
     private long acknowledged;
     private long bytes;
     /** How many of those without an acknowledgement were given to the link since it last failed. */
@@ -98,7 +92,7 @@ final class Outgoing {
 
     /** Whether nothing is kept any more. */
     boolean isForgotten() {
-        return unacknowledged.isEmpty() && had.isEmpty() && hadBefore.isEmpty();
+        return unacknowledged.isEmpty() && had.isEmpty();
     }
 
     /** How many were acknowledged. */
@@ -172,7 +166,9 @@ final class Outgoing {
 
     /** All up to {@code count} outlive the other node. */
     void passed(long count) {
-        passed = Math.max(passed, count);
+        while (!had.isEmpty() && acknowledged - had.size() < count) {
+            forgetOldest();
+        }
     }
 
     private void tellAgain() {
@@ -186,9 +182,8 @@ final class Outgoing {
     }
 
     /** Called now and then while something waits for an acknowledgement; {@code open}: the link takes frames. */
-    void look(boolean open) {
-        boolean isPassed = hadBefore.isEmpty() || passed >= acknowledged - had.size();
-        if (++hadLooks >= (isPassed ? KEPT : KEPT_UNPASSED) || hadBytes >= (isPassed ? KEPT_BYTES : MOST)) {
+    void look(boolean open, long now) {
+        while (!had.isEmpty() && (hadBytes > MOST || now - had.element().at > KEPT_NANOS)) {
             forgetOldest();
         }
         if (!open || unacknowledged.isEmpty()) {
@@ -207,22 +202,18 @@ final class Outgoing {
     }
 
     private void forgetOldest() {
-        hadBefore.forEach(sent -> sent.frame().release());
-        hadBefore.clear();
-        Deque<Sent> older = hadBefore;
-        hadBefore = had;
-        had = older;
-        hadBytes = 0;
-        hadLooks = 0;
+        ByteBuf frame = had.remove().frame;
+        hadBytes -= frame.readableBytes();
+        frame.release();
     }
 
     /** Takes out all that is kept, in order. */
     List<Sent> drain() {
         List<Sent> all = new ArrayList<>(unacknowledged.size());
-        hadBefore.forEach(sent -> all.add(sent.asHad()));
+
         had.forEach(sent -> all.add(sent.asHad()));
         all.addAll(unacknowledged);
-        hadBefore.clear();
+        hadBytes = 0;
         had.clear();
         unacknowledged.clear();
         bytes = 0;

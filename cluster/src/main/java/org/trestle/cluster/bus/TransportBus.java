@@ -46,6 +46,9 @@ public final class TransportBus implements NodeBus {
      */
     private static final int LOOKS = 200;
 
+    /** For one that has been silent for as long already: its connections stay open, and bring nothing. */
+    private static final int FEW_LOOKS = 20;
+
     private final PeerTransport transport;
     private final MemberView members;
     private final LongSupplier epoch;
@@ -144,8 +147,17 @@ public final class TransportBus implements NodeBus {
         }
     }
 
-    /** {@link #onHad} for all event loops. */
+    /**
+     * {@link #onHad} for all event loops, behind what follows from the frames that were taken until now: a frame goes to the loop of its
+     * receiver, and that one says what it has to say at the end of its turn.
+     */
     private void onAllHad(Runnable task) {
+        onAll(
+                (sender, done) -> done.run(),
+                () -> onAll((sender, done) -> sender.loop().execute(() -> sender.onHad(done)), task));
+    }
+
+    private void onAll(BiConsumer<LoopSender, Runnable> work, Runnable task) {
         List<LoopSender> all = List.copyOf(lanes.values());
         AtomicInteger left = new AtomicInteger(all.size() + 1);
         Runnable had = () -> {
@@ -153,7 +165,7 @@ public final class TransportBus implements NodeBus {
                 task.run();
             }
         };
-        all.forEach(sender -> sender.loop().execute(() -> sender.onHad(had)));
+        all.forEach(sender -> sender.loop().execute(() -> work.accept(sender, had)));
         had.run();
     }
 
@@ -214,7 +226,8 @@ public final class TransportBus implements NodeBus {
     }
 
     private void awaitSilence(NodeId node, int looks, Runnable task) {
-        if (!transport.hears(node) || looks == 0) {
+        boolean isCutOff = LOOKS - looks >= FEW_LOOKS && nanos() - transport.lastHeard(node) > LOOKS * LOOK.toNanos();
+        if (!transport.hears(node) || isCutOff || looks == 0) {
             task.run();
         } else {
             after(LOOK, () -> awaitSilence(node, looks - 1, task));

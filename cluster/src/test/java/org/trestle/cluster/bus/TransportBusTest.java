@@ -221,11 +221,11 @@ final class TransportBusTest {
     }
 
     @Test
-    void onlyWhatWasHadAWhileAgoDoesNotComeBack() {
+    void whatWasPassedOnDoesNotComeBack() {
         a.bus.send(B, number(0));
-        pass(2_200);
+        pass(300);
         a.bus.send(B, number(1));
-        pass(900); // a busy node needs time to pass it on
+        pass(80);
         members.runs.put(B, 40L);
         a.bus.look();
         pass(100);
