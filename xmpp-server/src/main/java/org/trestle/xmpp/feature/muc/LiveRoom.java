@@ -18,12 +18,10 @@ final class LiveRoom {
     private static final int CROWD = 50;
     private static final int MOST_EXPELLED = 1000;
 
-    private record Known(@Nullable Room room, long version) {}
-
     private record People(Map<String, Occupant> byPlace, Map<String, Occupant> bySession) {}
 
     private final BareJid address;
-    private volatile Known known = new Known(null, 0);
+    private volatile @Nullable Room room;
     private volatile People people = new People(Map.of(), Map.of());
     /** Where the messages are that newcomers read, the oldest first. */
     private final List<String> words = new ArrayList<>();
@@ -67,16 +65,11 @@ final class LiveRoom {
     /** Null when there is none of this name, or no longer. */
     @Nullable
     Room room() {
-        return known.room;
+        return room;
     }
 
-    /** Of the row of the room; 0 when there is none. */
-    long version() {
-        return known.version;
-    }
-
-    void room(@Nullable Room room, long version) {
-        known = new Known(room, version);
+    void room(@Nullable Room now) {
+        room = now;
     }
 
     Faces faces() {
@@ -194,11 +187,11 @@ final class LiveRoom {
 
     /** Whether it should have ended: its last two occupants went at the same moment, and each saw the other. */
     boolean isLeftOver() {
-        Room room = known.room;
-        return room != null && !room.config().persistent() && people.byPlace.isEmpty();
+        Room known = room;
+        return known != null && !known.config().persistent() && people.byPlace.isEmpty();
     }
 
     boolean isGone() {
-        return known.room == null && people.byPlace.isEmpty();
+        return room == null && people.byPlace.isEmpty();
     }
 }

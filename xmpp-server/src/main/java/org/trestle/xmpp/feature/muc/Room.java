@@ -15,6 +15,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -23,13 +24,15 @@ import org.trestle.xmpp.jid.Jid;
  * @param affiliations by bare Jid; who is not there has none
  * @param locked until its owner has said how it is to be (XEP-0045 10.1)
  * @param salt makes the ids of occupants (XEP-0421) those of this room
+ * @param version of the row that it was read from, or made of: it is written only over that one
  */
 record Room(
         RoomConfig config,
         Map<String, Affiliation> affiliations,
         boolean locked,
         String salt,
-        @Nullable Subject subject) {
+        @Nullable Subject subject,
+        long version) {
 
     /**
      * What the room is about now.
@@ -64,11 +67,11 @@ record Room(
     }
 
     Room with(RoomConfig other) {
-        return new Room(other, affiliations, false, salt, subject);
+        return new Room(other, affiliations, false, salt, subject, version);
     }
 
     Room with(Subject other) {
-        return new Room(config, affiliations, locked, salt, other);
+        return new Room(config, affiliations, locked, salt, other, version);
     }
 
     Room with(String account, Affiliation affiliation) {
@@ -82,7 +85,7 @@ record Room(
         } else {
             accounts.forEach(account -> all.put(account, affiliation));
         }
-        return new Room(config, all, locked, salt, subject);
+        return new Room(config, all, locked, salt, subject, version);
     }
 
     boolean isLastOwner(String account) {
@@ -131,8 +134,8 @@ record Room(
         });
     }
 
-    static Room decode(byte[] row) {
-        return FORMAT.read(row, in -> {
+    static Room decode(Row row) {
+        return FORMAT.read(row.value(), in -> {
             RoomConfig config = RoomConfig.read(in);
             boolean locked = in.readBoolean();
             String salt = in.readUTF();
@@ -148,7 +151,7 @@ record Room(
                 long at = in.readLong();
                 subject = new Subject(nick, in.readNBytes(in.readInt()), at);
             }
-            return new Room(config, affiliations, locked, salt, subject);
+            return new Room(config, affiliations, locked, salt, subject, row.version());
         });
     }
 }

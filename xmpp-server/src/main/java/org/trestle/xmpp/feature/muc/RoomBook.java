@@ -138,7 +138,7 @@ final class RoomBook {
     private void readRoom(String key) {
         Row row = tables.get(ROOMS, key);
         LiveRoom live = live(key);
-        live.room(row == null ? null : Room.decode(row.value()), row == null ? 0 : row.version());
+        live.room(row == null ? null : Room.decode(row));
         forget(live);
     }
 
@@ -254,12 +254,12 @@ final class RoomBook {
     // What is written.
 
     void put(Change.Builder change, LiveRoom live, Room room) {
-        change.put(ROOMS, live.address().toString(), room.encode(), live.version());
+        change.put(ROOMS, live.address().toString(), room.encode(), room.version());
     }
 
     /** With all that was said in it. Its last events go later, when everybody has been told. */
-    void delete(Change.Builder change, LiveRoom live) {
-        change.delete(ROOMS, live.address().toString(), live.version());
+    void delete(Change.Builder change, LiveRoom live, Room room) {
+        change.delete(ROOMS, live.address().toString(), room.version());
         forgetWords(change, live);
         belongings(live).forEach(row -> change.delete(row.table(), row.key()));
     }

@@ -73,15 +73,16 @@ final class RoomEntry {
         RoomRules rules = book.rules(live);
         Refused.because(rules.naming(live.address(), nick, from));
         free(live, nick, from);
-        Room before = book.isLeftOver(live) ? null : live.room();
+        Room last = live.room();
+        Room before = book.isLeftOver(live) ? null : last;
         List<Integer> codes = List.of();
         Room room;
         if (before == null) {
             Refused.because(rules.founding(live.address(), from));
             room = rules.areMeetings()
-                    ? as(rules, live, founded(from, false, RoomConfig.MEETING), from)
+                    ? as(rules, live, founded(from, false, RoomConfig.MEETING, last), from)
                     // Who does not know rooms with owners gets one as it is (XEP-0045 10.1.2).
-                    : founded(from, x != null, RoomConfig.DEFAULT);
+                    : founded(from, x != null, RoomConfig.DEFAULT, last);
             String subject = rules.subject(live.address());
             if (subject != null) {
                 room = room.with(new Room.Subject("", subject(subject), now));
@@ -133,7 +134,8 @@ final class RoomEntry {
                 : room.with(from.bare().toString(), due);
     }
 
-    private Room founded(Jid owner, boolean locked, RoomConfig config) {
+    /** {@code last}: the one of this name that is left over. */
+    private Room founded(Jid owner, boolean locked, RoomConfig config, @Nullable Room last) {
         byte[] salt = new byte[16];
         random.nextBytes(salt);
         return new Room(
@@ -141,7 +143,8 @@ final class RoomEntry {
                 Map.of(owner.bare().toString(), Affiliation.OWNER),
                 locked,
                 HexFormat.of().formatHex(salt),
-                null);
+                null,
+                last == null ? Change.ABSENT : last.version());
     }
 
     /** XEP-0045 7.2.5 to 7.2.11. */
@@ -236,7 +239,7 @@ final class RoomEntry {
                 && !room.config().persistent()
                 && live.occupants().size() == 1
                 && !book.rules(live).isAwaited(live.address())) {
-            book.delete(change, live);
+            book.delete(change, live, room);
         }
         Affiliation affiliation = room == null ? Affiliation.NONE : room.affiliation(gone.jid());
         book.tell(change, live, went(gone, still, affiliation, codes, "", content));
@@ -273,30 +276,31 @@ final class RoomEntry {
     /** Ends a room in which nobody is; null when it is to stay. Whoever comes in meanwhile changes the room, so only one of both counts. */
     @Nullable
     Change sweep(LiveRoom live) {
-        if (!book.isLeftOver(live)) {
+        Room room = live.room();
+        if (room == null || !book.isLeftOver(live)) {
             return null;
         }
         Change.Builder change = Change.of();
-        book.delete(change, live);
+        book.delete(change, live, room);
         book.tell(change, live, List.of());
         return change.build();
     }
 
     /** All go, and the room with them (XEP-0045 10.9); {@code more} says where to. */
-    Change destroy(LiveRoom live, Element more) {
+    Change destroy(LiveRoom live, Room room, Element more) {
         Change.Builder change = Change.of();
-        destroy(change, live, more);
+        destroy(change, live, room, more);
         return change.build();
     }
 
-    void destroy(Change.Builder change, LiveRoom live, Element more) {
+    void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
         List<RoomEvent> events = new ArrayList<>();
         for (Occupant each : live.occupants()) {
             book.delete(change, live, each);
             events.add(
                     new Went(each, false, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], more.toString()));
         }
-        book.delete(change, live);
+        book.delete(change, live, room);
         book.tell(change, live, events);
     }
 

@@ -48,14 +48,14 @@ final class RoomOwner {
             for (Element child : destroy.children()) {
                 more.child(child.name(), child.text());
             }
-            return entry.destroy(live, more.build());
+            return entry.destroy(live, room, more.build());
         }
         Element x = query.child("x", DataForm.NAMESPACE);
         DataForm form = Refused.without(
                 x == null ? null : DataForm.read(x), Condition.BAD_REQUEST, "expected a form, or an end of the room");
         if (form.type() == DataForm.Type.CANCEL) {
             return room.locked()
-                    ? entry.destroy(live, Element.of("destroy", Muc.USER).build())
+                    ? entry.destroy(live, room, Element.of("destroy", Muc.USER).build())
                     : null;
         }
         Room now = RoomForm.read(form, room);

@@ -115,8 +115,8 @@ public final class RoomQuery {
 
     private @Nullable Change decide(Edit edit) throws Refused {
         // The room is written as it is: the change counts only while it is there, and has the same owners.
-        long version = book.at(room).version();
-        Change.Builder change = Change.of().put(RoomBook.ROOMS, room.toString(), known().encode(), version);
+        Change.Builder change = Change.of();
+        book.put(change, book.at(room), known());
         edit.make(change);
         Change all = change.build();
         return all.ops().size() == 1 ? null : all;

@@ -160,7 +160,8 @@ public final class Rooms {
         return commit(
                 () -> {
                     LiveRoom live = book.at(room);
-                    return live.room() == null ? null : entry.destroy(live, told);
+                    Room known = live.room();
+                    return known == null ? null : entry.destroy(live, known, told);
                 },
                 1);
     }
@@ -168,8 +169,9 @@ public final class Rooms {
     /** The same as a part of something else that is written. */
     public void end(Change.Builder change, BareJid room, @Nullable String reason, @Nullable BareJid instead) {
         LiveRoom live = book.at(room);
-        if (live.room() != null) {
-            entry.destroy(change, live, destroyed(reason, instead));
+        Room known = live.room();
+        if (known != null) {
+            entry.destroy(change, live, known, destroyed(reason, instead));
         }
     }
 

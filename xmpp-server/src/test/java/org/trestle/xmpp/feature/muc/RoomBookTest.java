@@ -1,0 +1,48 @@
+package org.trestle.xmpp.feature.muc;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.lang.reflect.Proxy;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.sim.LocalTables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.jid.BareJid;
+
+final class RoomBookTest {
+    private static final BareJid ROOM = BareJid.of("talk@conference.trestle.test");
+
+    private final Tables tables = new LocalTables();
+    private final RoomBook book = new RoomBook(tables, unused());
+
+    private static Timers unused() {
+        return (Timers) Proxy.newProxyInstance(
+                Timers.class.getClassLoader(), new Class<?>[] {Timers.class}, (timers, method, arguments) -> {
+                    throw new AssertionError(method);
+                });
+    }
+
+    private boolean applied(Consumer<Change.Builder> edit) {
+        Change.Builder change = Change.of();
+        edit.accept(change);
+        return tables.commit(change.build()).toCompletableFuture().join().applied();
+    }
+
+    @Test
+    void whatWasDecidedBeforeABanDoesNotUndoIt() throws Refused {
+        book.follow((live, row) -> {});
+        Room founded = new Room(RoomConfig.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
+        assertTrue(applied(change -> book.put(change, book.at(ROOM), founded)));
+        LiveRoom live = book.at(ROOM);
+        Room read = RoomEntry.room(live);
+        assertTrue(applied(change -> book.put(change, live, read.with("eve@trestle.test", Affiliation.OUTCAST))));
+
+        assertFalse(applied(change -> book.put(change, live, read.with(RoomConfig.MEETING))));
+        assertFalse(applied(change -> book.put(change, live, founded)));
+        assertFalse(applied(change -> book.delete(change, live, read)));
+    }
+}
