@@ -27,7 +27,6 @@ final class LiveRoom {
     private final List<String> words = new ArrayList<>();
 
     private int surplus;
-    private boolean lastWasNew = true;
 
     /** Those who had to go, until they ask to enter again: their clients may not have noticed. */
     private final Set<String> expelled = ConcurrentHashMap.newKeySet();
@@ -133,15 +132,9 @@ final class LiveRoom {
      * Somebody has said this, in the order of the log; false when the log has it twice, because his session went on with another node.
      */
     boolean said(String session, String id, byte[] content) {
-        lastWasNew = !people.bySession.containsKey(session)
+        return !people.bySession.containsKey(session)
                 || lately.computeIfAbsent(session, who -> new Lately()).isNew(Lately.of(id, content))
                 || id.isEmpty();
-        return lastWasNew;
-    }
-
-    /** What {@link #said} has answered last; on the thread that applies the log. */
-    boolean lastWasNew() {
-        return lastWasNew;
     }
 
     /** The session of an occupant goes on with another node. */

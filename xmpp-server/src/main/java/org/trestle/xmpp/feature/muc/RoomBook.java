@@ -71,9 +71,6 @@ final class RoomBook {
                                         ? new LiveRoom(BareJid.of(before(after.key())))
                                         : known,
                                 after);
-                        if (known != null && !after.key().endsWith("/" + PASSING)) {
-                            unsaid.judge(known, after);
-                        }
                     } else {
                         unsaid.gone(key(before, after));
                     }
@@ -232,6 +229,10 @@ final class RoomBook {
 
     List<RoomExtension> extensions() {
         return extensions;
+    }
+
+    Unsaid unsaid() {
+        return unsaid;
     }
 
     RoomLimits limits() {

@@ -23,7 +23,15 @@ sealed interface RoomEvent {
      * @param at in ms
      */
     record Said(String nick, String session, String occupant, String id, String lang, byte[] content, long at)
-            implements RoomEvent {}
+            implements RoomEvent {
+        /** Whether this is its sender, under the same name and with a voice. */
+        boolean mayBeSaidBy(@Nullable Occupant who) {
+            return who != null
+                    && who.session().equals(session)
+                    && who.nick().equals(nick)
+                    && who.role() != Role.VISITOR;
+        }
+    }
 
     /** What somebody says by doing something: only those who are there now hear it. */
     static Said said(Room room, Occupant who, Element content) {

@@ -69,7 +69,7 @@ final class RoomVoice {
         for (RoomEvent event : RoomEvent.decode(row.value())) {
             delivery.nextEvent();
             if (event instanceof Said said) {
-                said(live, said, row.version());
+                said(live, said, row);
             } else if (event instanceof Came came) {
                 came(live, came);
             } else if (event instanceof Changed changed) {
@@ -91,19 +91,21 @@ final class RoomVoice {
 
     // Messages.
 
-    private void said(LiveRoom live, Said said, long version) {
+    private void said(LiveRoom live, Said said, Row row) {
         if (!live.said(said.session(), said.id(), said.content())) {
+            book.unsaid().hide(row);
             return;
         }
         Occupant who = said.nick().isEmpty() ? null : live.with(said.session());
-        Room room = live.room();
-        boolean counts =
-                said.nick().isEmpty() || (who != null && who.nick().equals(said.nick()) && who.role() != Role.VISITOR);
-        if (room == null || !counts) {
+        boolean counts = said.nick().isEmpty() || said.mayBeSaidBy(who);
+        if (!counts) {
+            book.unsaid().refused(live, row, said);
+        }
+        if (live.room() == null || !counts) {
             refused(live, said);
             return;
         }
-        Message message = RoomHistory.message(live, said, version);
+        Message message = RoomHistory.message(live, said, row.version());
         RoomRules rules = book.rules(live);
         delivery.all(
                 live,

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -38,20 +37,22 @@ final class Unsaid {
         keys.remove(key);
     }
 
-    /** A new row of the history has just had its turn; on the thread that applies the log. */
-    void judge(LiveRoom live, Row row) {
-        if (!live.lastWasNew() || wasRefused(live, row)) {
+    /** Nobody was told of this row; on the thread that applies the log. */
+    void hide(Row row) {
+        if (!row.key().endsWith("/" + RoomBook.PASSING)) {
             keys.add(row.key());
             plan(Duration.ZERO);
         }
     }
 
-    private boolean wasRefused(LiveRoom live, Row row) {
-        if (!(RoomEvent.decode(row.value()).get(0) instanceof Said said)
-                || said.nick().isEmpty()
-                || speaks(live.with(said.session()), said)) {
-            return false;
+    /** The same, because its sender could not speak, as far as this node knows the occupants. */
+    void refused(LiveRoom live, Row row, Said said) {
+        if (isCertain(live, row, said)) {
+            hide(row);
         }
+    }
+
+    private boolean isCertain(LiveRoom live, Row row, Said said) {
         // A snapshot or a backup brings many changes at once, the occupants last. Each change of them is an
         // event: only when there was none since the message does their table say who could speak then.
         String prefix = live.address() + "/";
@@ -59,14 +60,8 @@ final class Unsaid {
         return last != null
                 && last.version() < row.version()
                 && tables.rows(RoomBook.OCCUPANTS, prefix + said.nick()).stream()
-                        .noneMatch(each -> speaks(Occupant.decode(each.key().substring(prefix.length()), each), said));
-    }
-
-    private static boolean speaks(@Nullable Occupant who, Said said) {
-        return who != null
-                && who.session().equals(said.session())
-                && who.nick().equals(said.nick())
-                && who.role() != Role.VISITOR;
+                        .noneMatch(each ->
+                                said.mayBeSaidBy(Occupant.decode(each.key().substring(prefix.length()), each)));
     }
 
     private void plan(Duration delay) {
