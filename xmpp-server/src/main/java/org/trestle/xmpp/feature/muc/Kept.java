@@ -1,5 +1,8 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ByteFormat;
@@ -53,5 +56,23 @@ record Kept(
                     in.readBoolean(),
                     in.readBoolean() ? new Tombstone(in.readLong(), in.readUTF(), decode(ByteFormat.bytes(in))) : null);
         });
+    }
+
+    /** What stands behind events that are not kept. */
+    static void writeNothing(DataOutputStream out) throws IOException {
+        out.writeUTF("");
+        out.writeBoolean(false);
+        out.writeBoolean(false);
+    }
+
+    /** Passes over what stands behind the event. */
+    static void skip(DataInputStream in) throws IOException {
+        in.skipBytes(in.readUnsignedShort());
+        in.readBoolean();
+        if (in.readBoolean()) {
+            in.readLong();
+            in.readUTF();
+            ByteFormat.bytes(in);
+        }
     }
 }

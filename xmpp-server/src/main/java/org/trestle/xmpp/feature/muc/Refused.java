@@ -1,8 +1,12 @@
 package org.trestle.xmpp.feature.muc;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
 
 /** A room does not do what it was asked. */
 public final class Refused extends Exception {
@@ -21,6 +25,16 @@ public final class Refused extends Exception {
 
     StanzaError error() {
         return error;
+    }
+
+    /** Clients know by the element {@code x} that it is their entering which has failed (XEP-0045 7.2). */
+    @Nullable
+    Stanza answer(Stanza to) {
+        if (to instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
+            Payload content = Payload.of(Element.of("x", Muc.NAMESPACE).build(), error.element());
+            return new Presence(Presence.Type.ERROR, to.from(), to.to(), to.id(), null, content);
+        }
+        return error.error(to);
     }
 
     /** Throws it when {@code refused}. */

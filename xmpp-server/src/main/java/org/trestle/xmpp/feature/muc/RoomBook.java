@@ -309,7 +309,11 @@ final class RoomBook {
     }
 
     void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events) {
-        change.put(EVENTS, live.address() + "/" + PASSING, RoomEvent.encode(events));
+        tell(change, live, events, Origin.NONE);
+    }
+
+    void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events, Origin origin) {
+        change.put(EVENTS, live.address() + "/" + PASSING, new Happened(events, origin).encode());
     }
 
     /** A message that is kept for newcomers as long as there is memory; the oldest one goes for it. */

@@ -48,15 +48,16 @@ final class RoomEntry {
             }
         }
         Occupant present = known.with(said(live, presence));
-        Change.Builder change = Change.of();
+        Origin origin = Origin.of(presence, session);
         if (!nick.equals(known.nick())) {
-            return rename(live, known, present.called(nick), change);
+            return rename(live, known, present.called(nick), origin);
         }
+        Change.Builder change = Change.of();
         book.put(change, live, present, known.version());
         if (x != null) { // he has lost track of the room
-            book.tell(change, live, List.of(new Came(session, List.of(), HistoryRequest.of(x, now))));
+            book.tell(change, live, List.of(new Came(session, List.of(), HistoryRequest.of(x, now))), origin);
         } else if (known.first()) {
-            book.tell(change, live, List.of(new Changed(nick, List.of(), Reason.NONE)));
+            book.tell(change, live, List.of(new Changed(nick, List.of(), Reason.NONE)), origin);
         }
         return change.build();
     }
@@ -122,7 +123,11 @@ final class RoomEntry {
         if (ghost != null && !first) {
             book.delete(change, live, ghost);
         }
-        book.tell(change, live, List.of(new Came(session, codes, HistoryRequest.of(x, now))));
+        book.tell(
+                change,
+                live,
+                List.of(new Came(session, codes, HistoryRequest.of(x, now))),
+                Origin.of(presence, session));
         return change.build();
     }
 
@@ -184,7 +189,7 @@ final class RoomEntry {
                 "this room is full");
     }
 
-    private Change rename(LiveRoom live, Occupant known, Occupant present, Change.Builder change) throws Refused {
+    private Change rename(LiveRoom live, Occupant known, Occupant present, Origin origin) throws Refused {
         Room room = room(live);
         Refused.because(book.rules(live).naming(live.address(), present.nick(), known.jid()));
         free(live, present.nick(), known.jid());
@@ -192,12 +197,13 @@ final class RoomEntry {
                 book.rules(live).areMeetings(), Condition.NOT_ALLOWED, "names do not change while a meeting lasts");
         Refused.when(
                 live.called(present.nick()) != null, Condition.CONFLICT, "somebody in this room has this name already");
+        Change.Builder change = Change.of();
         boolean still = remove(change, live, known);
         book.put(change, live, present, Change.ABSENT);
         List<RoomEvent> events = new ArrayList<>(
                 went(known, still, room.affiliation(known.jid()), List.of(303), present.nick(), new byte[0]));
         events.add(new Changed(present.nick(), List.of(), Reason.NONE));
-        book.tell(change, live, events);
+        book.tell(change, live, events, origin);
         return change.build();
     }
 
@@ -227,7 +233,7 @@ final class RoomEntry {
      * @param content of his goodbye
      */
     @Nullable
-    Change leave(LiveRoom live, String session, byte[] content, List<Integer> codes) {
+    Change leave(LiveRoom live, String session, byte[] content, List<Integer> codes, Origin origin) {
         Occupant gone = live.with(session);
         if (gone == null) {
             return null;
@@ -242,7 +248,7 @@ final class RoomEntry {
             book.delete(change, live, room);
         }
         Affiliation affiliation = room == null ? Affiliation.NONE : room.affiliation(gone.jid());
-        book.tell(change, live, went(gone, still, affiliation, codes, "", content));
+        book.tell(change, live, went(gone, still, affiliation, codes, "", content), origin);
         return change.build();
     }
 

@@ -74,15 +74,6 @@ sealed interface RoomEvent {
 
     ByteFormat FORMAT = new ByteFormat(1);
 
-    static byte[] encode(List<RoomEvent> events) {
-        return FORMAT.write(out -> writeAll(events, out));
-    }
-
-    /** What a row has behind its events is not looked at, see {@link Kept}. */
-    static List<RoomEvent> decode(byte[] row) {
-        return FORMAT.read(row, RoomEvent::readAll);
-    }
-
     static void writeAll(List<RoomEvent> events, DataOutputStream out) throws IOException {
         out.writeInt(events.size());
         for (RoomEvent event : events) {

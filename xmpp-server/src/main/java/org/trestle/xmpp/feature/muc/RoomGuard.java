@@ -181,7 +181,7 @@ final class RoomGuard implements Directory.Listener {
     }
 
     private void take(LiveRoom live, String session, List<Integer> codes, Runnable again) {
-        Change change = entry.leave(live, session, new byte[0], codes);
+        Change change = entry.leave(live, session, new byte[0], codes, Origin.NONE);
         if (change != null && cluster.serving()) {
             cluster.tables().commit(change).whenComplete((outcome, failed) -> {
                 if (failed == null && !outcome.applied()) {

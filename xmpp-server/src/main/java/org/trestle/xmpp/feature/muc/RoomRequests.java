@@ -141,7 +141,9 @@ final class RoomRequests {
 
     private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
         if (to.bare() instanceof BareJid room) {
-            work.change(stanza, sender, () -> entry.leave(book.at(room), sender.id(), content, codes), () -> {});
+            Origin origin = Origin.of(stanza, sender.id());
+            work.change(
+                    stanza, sender, () -> entry.leave(book.at(room), sender.id(), content, codes, origin), () -> {});
         }
     }
 

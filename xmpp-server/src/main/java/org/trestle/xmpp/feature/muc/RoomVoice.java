@@ -66,21 +66,18 @@ final class RoomVoice {
 
     private void happened(LiveRoom live, Row row) {
         delivery.entry(row.version());
-        for (RoomEvent event : RoomEvent.decode(row.value())) {
+        Happened happened = Happened.decode(row.value());
+        Origin origin = happened.origin();
+        for (RoomEvent event : happened.events()) {
             delivery.nextEvent();
             if (event instanceof Said said) {
                 said(live, said, row);
             } else if (event instanceof Came came) {
-                came(live, came);
+                came(live, came, origin);
             } else if (event instanceof Changed changed) {
-                Occupant who = live.called(changed.nick());
-                if (who != null) {
-                    delivery.all(live, present(live, who, changed.codes(), changed.reason()));
-                    boolean isHere = endpoints.get(who.session()) != null;
-                    book.listeners(each -> each.changed(live.address(), who, isHere));
-                }
+                changed(live, changed, origin);
             } else if (event instanceof Went went) {
-                went(live, went);
+                went(live, went, origin);
             } else if (event instanceof Reconfigured now) {
                 Payload content = Payload.of(Muc.user(null, now.codes(), null));
                 delivery.all(
@@ -134,7 +131,7 @@ final class RoomVoice {
     // Presence.
 
     /** The newcomer is told of the others first, of himself then, and of what was said last (XEP-0045 7.2). */
-    private void came(LiveRoom live, Came came) {
+    private void came(LiveRoom live, Came came, Origin origin) {
         live.admit(came.session());
         Occupant who = live.with(came.session());
         Room room = live.room();
@@ -142,7 +139,11 @@ final class RoomVoice {
             return; // the room has ended in the meantime
         }
         RoomRules rules = book.rules(live);
-        Line line = present(live, who, came.codes(), Reason.NONE);
+        List<Integer> codes = new ArrayList<>(came.codes());
+        if (room.config().open()) {
+            codes.add(0, 100);
+        }
+        Line line = present(live, who, codes, Reason.NONE);
         When when = live.isCrowd() ? When.WITH_OTHERS : When.NOW;
         if (delivery.isTold(who)) {
             List<Stanza> all = new ArrayList<>();
@@ -152,7 +153,7 @@ final class RoomVoice {
                 }
             }
             all.addAll(rules.greeting(live.address(), who));
-            all.add(required(line.to(who)));
+            all.add(required(origin.reflected(line.to(who), who)));
             all.addAll(history.since(live, who, came.history()));
             all.add(subject(live, room, who));
             delivery.tell(who, all, when);
@@ -161,6 +162,16 @@ final class RoomVoice {
             delivery.all(live, to -> to.nick().equals(who.nick()) ? null : line.to(to), when);
         }
         book.listeners(each -> each.came(live.address(), who, endpoints.get(who.session()) != null));
+    }
+
+    private void changed(LiveRoom live, Changed changed, Origin origin) {
+        Occupant who = live.called(changed.nick());
+        if (who != null) {
+            Line line = present(live, who, changed.codes(), changed.reason());
+            delivery.all(live, to -> origin.reflected(line.to(to), to));
+            boolean isHere = endpoints.get(who.session()) != null;
+            book.listeners(each -> each.changed(live.address(), who, isHere));
+        }
     }
 
     private static Stanza required(@Nullable Stanza stanza) {
@@ -217,10 +228,11 @@ final class RoomVoice {
         return line(live, room, who, affiliation, who.presence(), codes, reason, ITSELF, null, Presence.Type.AVAILABLE);
     }
 
-    private void went(LiveRoom live, Went went) {
+    private void went(LiveRoom live, Went went, Origin origin) {
         Room room = live.room();
         Element more = went.more().isEmpty() ? null : Element.parse(went.more());
-        Occupant who = went.who().with(Role.NONE);
+        boolean leaves = went.renamed().isEmpty();
+        Occupant who = leaves ? went.who().with(Role.NONE) : went.who();
         if (!Collections.disjoint(went.codes(), EXPELLED)) {
             live.expel(who.session());
         }
@@ -235,7 +247,7 @@ final class RoomVoice {
                 went.renamed(),
                 more,
                 Presence.Type.UNAVAILABLE);
-        Stanza own = line.to(who);
+        Stanza own = leaves ? origin.reflected(line.to(who), who) : line.to(who);
         if (delivery.isTold(who) && own != null) {
             delivery.tell(who, List.of(own), When.NOW);
         }
@@ -247,7 +259,7 @@ final class RoomVoice {
             book.listeners(each -> each.removed(
                     live.address(), went.who(), by, endpoints.get(went.who().session()) != null));
         }
-        if (went.renamed().isEmpty()) {
+        if (leaves) {
             book.listeners(each -> each.went(
                     live.address(), went.who(), endpoints.get(went.who().session()) != null));
         }
@@ -279,11 +291,8 @@ final class RoomVoice {
                 List<Integer> all = new ArrayList<>(codes);
                 if (own) {
                     all.add(110);
-                    if (open && type == Presence.Type.AVAILABLE) {
-                        all.add(0, 100);
-                    }
                 } else {
-                    all.removeAll(List.of(201, 210));
+                    all.removeAll(List.of(100, 201, 210));
                 }
                 Element x = Muc.user(item(who, affiliation, named, reason, renamed), all, more);
                 return id == null ? Muc.with(content, x) : Muc.with(content, x, id);

@@ -289,7 +289,7 @@ final class RoomWork {
     }
 
     void refuse(Stanza stanza, Endpoint sender, Refused refused) {
-        Stanza error = refused.error().error(stanza);
+        Stanza error = refused.answer(stanza);
         if (error != null && sender.deliver(error, null) == Endpoint.Delivery.CLOSED) {
             switchboard.route(error, null);
         }

@@ -1,0 +1,27 @@
+package org.trestle.xmpp.feature.muc;
+
+import java.util.List;
+
+/**
+ * A row of events as occupants are told of it. It has three parts, and may end after each: the events, what {@link Kept} adds, and the
+ * origin. A node reads as many as it knows.
+ */
+record Happened(List<RoomEvent> events, Origin origin) {
+    byte[] encode() {
+        return RoomEvent.FORMAT.write(out -> {
+            RoomEvent.writeAll(events, out);
+            Kept.writeNothing(out);
+            origin.write(out);
+        });
+    }
+
+    static Happened decode(byte[] row) {
+        return RoomEvent.FORMAT.read(row, in -> {
+            List<RoomEvent> events = RoomEvent.readAll(in);
+            if (in.available() > 0) {
+                Kept.skip(in);
+            }
+            return new Happened(events, in.available() > 0 ? Origin.read(in) : Origin.NONE);
+        });
+    }
+}
