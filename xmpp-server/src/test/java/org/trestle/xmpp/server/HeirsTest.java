@@ -236,6 +236,36 @@ final class HeirsTest {
         again.expectMessage("4");
     }
 
+    @Test
+    void equalMessagesWithOneIdAreAllHeardAfterAResumption() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        loses(0);
+        Peer again = resumed(alice, 2, id, 0, 0);
+        for (int i = 0; i < 3; i++) {
+            again.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, "same", null, Peer.body("yes")));
+            bob.expectMessage("yes");
+        }
+    }
+
+    @Test
+    void aMessageWithoutIdThatIsSentAgainIsHeardOnce() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).swallows = frame -> true;
+        Message first = new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, Peer.body("1"));
+        alice.send(first);
+        bob.expectMessage("1");
+        loses(0);
+        resumed(alice, 2, id, 0, 0).send(first).message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+    }
+
     /** What she said is on its way into the log when her node is lost, and comes there after what she says again elsewhere. */
     @Test
     void whatTheLogHasTwiceIsHeardOnce() throws Exception {

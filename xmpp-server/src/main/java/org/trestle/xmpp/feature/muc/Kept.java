@@ -31,6 +31,11 @@ record Kept(
     }
 
     byte[] encode() {
+        return encode(Origin.NONE);
+    }
+
+    /** As {@link Happened} reads it, too. */
+    byte[] encode(Origin origin) {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(said), out);
             out.writeUTF(sender);
@@ -41,6 +46,7 @@ record Kept(
                 out.writeUTF(tombstone.id());
                 ByteFormat.bytes(out, tombstone.left().encode());
             }
+            origin.write(out);
         });
     }
 

@@ -4,17 +4,48 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** The last messages of one session in a room, as hashes. Written on the thread that applies the log, read by any. */
+/**
+ * The last messages of one session in a room: their numbers, and hashes of those that have none. Written on the thread that applies the
+ * log, read by any.
+ */
 final class Lately {
     /** More than clients send without an acknowledgement. */
     private static final int MOST = 128;
 
-    private final AtomicLongArray hashes = new AtomicLongArray(MOST);
-    private final AtomicInteger next = new AtomicInteger();
-    /** Among so many messages from now on some may come again; on the thread that applies the log. */
+    /** The last values, none of which is 0. */
+    private static final class Ring {
+        private final AtomicLongArray values = new AtomicLongArray(MOST);
+        private final AtomicInteger next = new AtomicInteger();
+
+        void add(long value) {
+            values.set(Math.floorMod(next.getAndIncrement(), MOST), value);
+        }
+
+        boolean isEmpty() {
+            return values.get(0) == 0;
+        }
+
+        /** 0 until it is full. */
+        long oldest() {
+            return values.get(Math.floorMod(next.get(), MOST));
+        }
+
+        boolean contains(long value) {
+            for (int i = 0; i < MOST; i++) {
+                if (values.get(i) == value) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    private final Ring numbers = new Ring();
+    private final Ring hashes = new Ring();
+    /** Until so many new messages have come, some may come again; on the thread that applies the log. */
     private int doubtful;
 
-    static long of(String id, byte[] content) {
+    private static long hash(String id, byte[] content) {
         long hash = ((long) id.hashCode() << 32) | (Arrays.hashCode(content) & 0xffff_ffffL);
         return hash == 0 ? 1 : hash;
     }
@@ -28,27 +59,29 @@ final class Lately {
     }
 
     /** The next one, in the order of the log; false when it has come again. */
-    boolean isNew(long hash) {
+    boolean isNew(int number, String id, byte[] content) {
         if (doubtful > 0) {
-            doubtful--;
-            if (contains(hash)) {
+            if (contains(number, id, content)) {
                 return false;
             }
+            doubtful--;
         }
-        add(hash);
+        if (number != 0) {
+            numbers.add(number);
+        } else if (!id.isEmpty()) {
+            hashes.add(hash(id, content));
+        }
         return true;
     }
 
-    private void add(long hash) {
-        hashes.set(Math.floorMod(next.getAndIncrement(), MOST), hash);
+    /** One with a number may have come first over a node that writes none. */
+    boolean contains(int number, String id, byte[] content) {
+        return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
     }
 
-    boolean contains(long hash) {
-        for (int i = 0; i < MOST; i++) {
-            if (hashes.get(i) == hash) {
-                return true;
-            }
-        }
-        return false;
+    /** What is older than all that are remembered counts as had. Numbers are compared as differences: they begin again. */
+    private boolean contains(int number) {
+        int oldest = (int) numbers.oldest();
+        return numbers.contains(number) || (oldest != 0 && number - oldest < 0);
     }
 }

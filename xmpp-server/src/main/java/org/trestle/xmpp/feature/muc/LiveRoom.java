@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Message;
@@ -131,10 +132,9 @@ final class LiveRoom {
     /**
      * Somebody has said this, in the order of the log; false when the log has it twice, because his session went on with another node.
      */
-    boolean said(String session, String id, byte[] content) {
-        return !people.bySession.containsKey(session)
-                || lately.computeIfAbsent(session, who -> new Lately()).isNew(Lately.of(id, content))
-                || id.isEmpty();
+    boolean said(Said said, int number) {
+        return !people.bySession.containsKey(said.session())
+                || lately.computeIfAbsent(said.session(), who -> new Lately()).isNew(number, said.id(), said.content());
     }
 
     /** The session of an occupant goes on with another node. */
@@ -142,11 +142,11 @@ final class LiveRoom {
         lately.computeIfAbsent(session, who -> new Lately()).moves();
     }
 
-    /** Whether the log has this message of the session already, as far as it can be told: by its id and its content. */
-    boolean hasSaid(String session, Message message) {
+    /** Whether the log has this message of the session already. */
+    boolean hasSaid(String session, Message message, int number) {
         Lately known = lately.get(session);
         String id = message.id();
-        return known != null && id != null && known.contains(Lately.of(id, Muc.cleaned(message)));
+        return known != null && known.contains(number, id == null ? "" : id, Muc.cleaned(message));
     }
 
     /** One more is kept for newcomers, at this place. */

@@ -317,11 +317,11 @@ final class RoomBook {
     }
 
     /** A message that is kept for newcomers as long as there is memory; the oldest one goes for it. */
-    void say(Change.Builder change, LiveRoom live, Kept said) {
+    void say(Change.Builder change, LiveRoom live, Kept said, Origin origin) {
         Room room = live.room();
         int kept = room == null || limits.isFull() ? 0 : room.config().history();
         String place = kept == 0 ? PASSING : place();
-        change.put(EVENTS, live.address() + "/" + place, said.encode());
+        change.put(EVENTS, live.address() + "/" + place, said.encode(origin));
         live.surplus(kept).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
     }
 

@@ -174,7 +174,7 @@ final class RoomHistory {
                 .orElse(null);
         if (target == null) {
             Refused.when(!isPast(live, retraction.target()), Condition.ITEM_NOT_FOUND, "this room had no such message");
-            book.say(change, live, new Kept(notice, "", false, null));
+            book.say(change, live, new Kept(notice, "", false, null), Origin.NONE);
         } else if (!target.isTombstone()) {
             Refused.when(target.kept().said().nick().isEmpty(), Condition.NOT_ALLOWED, "the room itself has said this");
             Kept left = target.kept().with(retraction.tombstone().bytes());

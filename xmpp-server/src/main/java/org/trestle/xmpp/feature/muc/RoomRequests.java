@@ -175,9 +175,10 @@ final class RoomRequests {
         if (message.type() == Message.Type.GROUPCHAT) {
             // What a client sends again over another node may be in the log already.
             boolean isRepeated = sender instanceof ClientSession session && session.hasReturned();
-            RoomWork.Decision said = () -> isRepeated && book.at(room).hasSaid(sender.id(), message)
+            int number = sender.number(); // of this stanza only while it is being routed
+            RoomWork.Decision said = () -> isRepeated && book.at(room).hasSaid(sender.id(), message, number)
                     ? null
-                    : talk.toAll(book.at(room), message, sender.id(), now());
+                    : talk.toAll(book.at(room), message, sender.id(), number, now());
             if (RoomTalk.isSubject(message)) {
                 work.change(message, sender, said, () -> {});
             } else {

@@ -35,8 +35,8 @@ final class RoomTalk {
         return sender;
     }
 
-    /** To everybody. */
-    Change toAll(LiveRoom live, Message message, String session, long now) throws Refused {
+    /** To everybody; {@code number} is the one that its session has given it. */
+    Change toAll(LiveRoom live, Message message, String session, int number, long now) throws Refused {
         Room room = RoomEntry.room(live);
         Occupant sender = sender(live, session);
         Refused.when(
@@ -53,6 +53,7 @@ final class RoomTalk {
                 content,
                 now);
         Change.Builder change = Change.of();
+        Origin origin = new Origin("", "", number);
         if (isSubject(message)) {
             Refused.when(
                     sender.role() != Role.MODERATOR && !room.config().subjects(),
@@ -62,14 +63,15 @@ final class RoomTalk {
             byte[] later = Muc.with(content, Muc.occupantId(said.occupant()), Muc.delay(live.address(), now))
                     .bytes();
             book.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
-            book.tell(change, live, List.of(said)); // newcomers get the last one, behind what was said
+            book.tell(change, live, List.of(said), origin); // newcomers get the last one, behind what was said
         } else if (isRead(message.content())) {
             book.say(
                     change,
                     live,
-                    new Kept(said, sender.jid().toString(), room.config().open(), null));
+                    new Kept(said, sender.jid().toString(), room.config().open(), null),
+                    origin);
         } else {
-            book.tell(change, live, List.of(said));
+            book.tell(change, live, List.of(said), origin);
         }
         return change.build();
     }

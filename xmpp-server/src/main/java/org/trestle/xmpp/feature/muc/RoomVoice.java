@@ -71,7 +71,7 @@ final class RoomVoice {
         for (RoomEvent event : happened.events()) {
             delivery.nextEvent();
             if (event instanceof Said said) {
-                said(live, said, row);
+                said(live, said, row, origin.number());
             } else if (event instanceof Came came) {
                 came(live, came, origin);
             } else if (event instanceof Changed changed) {
@@ -88,8 +88,8 @@ final class RoomVoice {
 
     // Messages.
 
-    private void said(LiveRoom live, Said said, Row row) {
-        if (!live.said(said.session(), said.id(), said.content())) {
+    private void said(LiveRoom live, Said said, Row row, int number) {
+        if (!live.said(said, number)) {
             book.unsaid().hide(row);
             return;
         }
