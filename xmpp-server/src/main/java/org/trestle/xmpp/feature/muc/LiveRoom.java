@@ -32,6 +32,9 @@ final class LiveRoom {
     /** Those who had to go, until they ask to enter again: their clients may not have noticed. */
     private final Set<String> expelled = ConcurrentHashMap.newKeySet();
 
+    /** The names that were shown and are hidden now, or the other way round, until the others are told. */
+    private final Set<String> turned = ConcurrentHashMap.newKeySet();
+
     private final Faces faces = new Faces();
     private final Map<String, Lately> lately = new ConcurrentHashMap<>(2);
 
@@ -69,7 +72,35 @@ final class LiveRoom {
     }
 
     void room(@Nullable Room now) {
+        Room before = room;
         room = now;
+        if (before != null && now != null && !before.privacy().equals(now.privacy())) {
+            names().stream()
+                    .filter(each -> before.privacy().shows(each.role()) != shows(each))
+                    .forEach(this::turn);
+        }
+    }
+
+    /** Whether the others get his presence. */
+    boolean shows(Occupant who) {
+        Room known = room;
+        return known == null || known.privacy().shows(who.role());
+    }
+
+    private void turn(Occupant who) {
+        if (!turned.remove(who.nick())) {
+            turned.add(who.nick());
+        }
+    }
+
+    /** In the same order on each node. */
+    List<String> turned() {
+        return turned.isEmpty() ? List.of() : turned.stream().sorted().toList();
+    }
+
+    /** The others are told of him now; whether he has appeared or vanished since the last time. */
+    boolean takeTurned(String nick) {
+        return turned.remove(nick);
     }
 
     Faces faces() {
@@ -109,7 +140,10 @@ final class LiveRoom {
 
     void put(Occupant occupant) {
         Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
-        byPlace.put(occupant.place(), occupant);
+        Occupant before = byPlace.put(occupant.place(), occupant);
+        if (before != null && occupant.first() && shows(before) != shows(occupant)) {
+            turn(occupant);
+        }
         people(byPlace);
     }
 

@@ -28,6 +28,7 @@ import org.trestle.xmpp.jid.Jid;
  */
 record Room(
         RoomConfig config,
+        Privacy privacy,
         Map<String, Affiliation> affiliations,
         boolean locked,
         String salt,
@@ -67,11 +68,15 @@ record Room(
     }
 
     Room with(RoomConfig other) {
-        return new Room(other, affiliations, false, salt, subject, version);
+        return new Room(other, privacy, affiliations, false, salt, subject, version);
+    }
+
+    Room with(Privacy other) {
+        return new Room(config, other, affiliations, locked, salt, subject, version);
     }
 
     Room with(Subject other) {
-        return new Room(config, affiliations, locked, salt, other, version);
+        return new Room(config, privacy, affiliations, locked, salt, other, version);
     }
 
     Room with(String account, Affiliation affiliation) {
@@ -85,7 +90,7 @@ record Room(
         } else {
             accounts.forEach(account -> all.put(account, affiliation));
         }
-        return new Room(config, all, locked, salt, subject, version);
+        return new Room(config, privacy, all, locked, salt, subject, version);
     }
 
     boolean isLastOwner(String account) {
@@ -131,6 +136,7 @@ record Room(
                 out.writeInt(subject.content().length);
                 out.write(subject.content());
             }
+            privacy.write(out); // last: a row may end before it, and older nodes stop there
         });
     }
 
@@ -151,7 +157,8 @@ record Room(
                 long at = in.readLong();
                 subject = new Subject(nick, in.readNBytes(in.readInt()), at);
             }
-            return new Room(config, affiliations, locked, salt, subject, row.version());
+            Privacy privacy = in.available() > 0 ? Privacy.read(in) : Privacy.DEFAULT;
+            return new Room(config, privacy, affiliations, locked, salt, subject, row.version());
         });
     }
 }

@@ -145,6 +145,7 @@ final class RoomEntry {
         random.nextBytes(salt);
         return new Room(
                 config,
+                Privacy.DEFAULT,
                 Map.of(owner.bare().toString(), Affiliation.OWNER),
                 locked,
                 HexFormat.of().formatHex(salt),

@@ -22,7 +22,7 @@ final class RoomForm {
     private RoomForm() {}
 
     /** {@code more}: what the rules of its service say of it, which nobody sets here. */
-    static DataForm of(Room room, Map<String, String> more) {
+    static DataForm of(Room room, boolean meeting, Map<String, String> more) {
         RoomConfig config = room.config();
         List<Field> fields = new ArrayList<>(List.of(
                 text("roomname", "Name", config.name()),
@@ -53,6 +53,9 @@ final class RoomForm {
                                 config.most() == 0 ? "none" : Integer.toString(config.most()))
                         .from(sizes(config.most())),
                 text("historylength", "How many messages a newcomer reads", Integer.toString(config.history()))));
+        if (!meeting) {
+            fields.addAll(fields(room.privacy()));
+        }
         for (Affiliation each : List.of(Affiliation.ADMIN, Affiliation.OWNER)) {
             fields.add(new Field(
                     FIELD + "room" + each.word() + "s",
@@ -64,6 +67,26 @@ final class RoomForm {
         }
         more.forEach((name, value) -> fields.add(Field.of(Kind.TEXT_SINGLE, name, name, value)));
         return DataForm.of(DataForm.Type.FORM, TYPE, "The room", null, fields);
+    }
+
+    private static List<Field> fields(Privacy privacy) {
+        return List.of(
+                Field.of(Kind.LIST_SINGLE, FIELD + "allowpm", "Who may send private messages", privacy.whispers())
+                        .from(options(Privacy.WHISPERS)),
+                several("presencebroadcast", "Whose presence the others get", privacy.shown(), Privacy.ROLES),
+                several(
+                        "getmemberlist",
+                        "Who gets the member list where addresses are hidden",
+                        privacy.listers(),
+                        Privacy.LISTERS));
+    }
+
+    private static Field several(String name, String label, List<String> chosen, List<String> all) {
+        return new Field(FIELD + name, Kind.LIST_MULTI, label, false, chosen, options(all));
+    }
+
+    private static List<Field.Option> options(List<String> words) {
+        return words.stream().map(each -> new Field.Option(each, each)).toList();
     }
 
     private static List<Field.Option> sizes(int now) {
@@ -125,7 +148,7 @@ final class RoomForm {
                 password,
                 number(form, "maxusers", was.most(), Integer.MAX_VALUE),
                 number(form, "historylength", was.history(), RoomConfig.MOST_HISTORY));
-        Room room = before.with(config);
+        Room room = before.with(config).with(privacy(form, before.privacy()));
         for (Affiliation each : List.of(Affiliation.ADMIN, Affiliation.OWNER)) {
             String field = FIELD + "room" + each.word() + "s";
             if (form.fields().stream().anyMatch(given -> given.var().equals(field))) {
@@ -135,6 +158,28 @@ final class RoomForm {
         Refused.when(
                 !room.affiliations().containsValue(Affiliation.OWNER), Condition.CONFLICT, "a room needs an owner");
         return room;
+    }
+
+    private static Privacy privacy(DataForm form, Privacy was) throws Refused {
+        List<String> whispers = chosen(form, "allowpm", List.of(was.whispers()), Privacy.WHISPERS);
+        Refused.when(whispers.size() != 1, Condition.NOT_ACCEPTABLE, FIELD + "allowpm has one value");
+        return new Privacy(
+                whispers.get(0),
+                chosen(form, "presencebroadcast", was.shown(), Privacy.ROLES),
+                chosen(form, "getmemberlist", was.listers(), Privacy.LISTERS));
+    }
+
+    private static List<String> chosen(DataForm form, String name, List<String> before, List<String> all)
+            throws Refused {
+        if (form.fields().stream().noneMatch(field -> field.var().equals(FIELD + name))) {
+            return before;
+        }
+        List<String> values = form.values(FIELD + name);
+        Refused.when(
+                values.stream().anyMatch(each -> !each.isEmpty() && !all.contains(each)),
+                Condition.NOT_ACCEPTABLE,
+                FIELD + name + " takes " + String.join(", ", all));
+        return all.stream().filter(values::contains).toList();
     }
 
     private static Room affiliated(Room before, Affiliation as, List<String> accounts) throws Refused {

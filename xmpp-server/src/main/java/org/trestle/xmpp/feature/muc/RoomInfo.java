@@ -126,7 +126,7 @@ final class RoomInfo {
         boolean open =
                 config.listed() && !config.membersOnly() && config.password().isEmpty();
         if (open || live.with(session) != null) {
-            for (Occupant each : live.names()) {
+            for (Occupant each : live.names().stream().filter(live::shows).toList()) {
                 query.child(Element.of("item", ITEMS)
                         .attribute("jid", live.of(each.nick()).toString())
                         .build());

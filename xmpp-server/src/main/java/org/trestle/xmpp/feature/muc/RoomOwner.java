@@ -32,8 +32,9 @@ final class RoomOwner {
     }
 
     Element form(LiveRoom live, Jid asker) throws Refused {
+        RoomRules rules = book.rules(live);
         return Element.of("query", Muc.OWNER)
-                .child(RoomForm.of(owned(live, asker), book.rules(live).fields(live.address()))
+                .child(RoomForm.of(owned(live, asker), rules.areMeetings(), rules.fields(live.address()))
                         .element())
                 .build();
     }
@@ -65,7 +66,10 @@ final class RoomOwner {
                 now = now.with(owner, Affiliation.OWNER);
             }
         }
-        return configure(live, room, rules.areMeetings() ? now.with(now.config().ofMeeting()) : now, asker);
+        if (rules.areMeetings()) {
+            now = now.with(now.config().ofMeeting()).with(Privacy.DEFAULT);
+        }
+        return configure(live, room, now, asker);
     }
 
     private Change configure(LiveRoom live, Room before, Room now, Jid by) {
@@ -88,7 +92,7 @@ final class RoomOwner {
                     .ifPresent(who -> said.forEach(each -> events.add(RoomEvent.said(now, who, each))));
         }
         powers.apply(change, live, before, now, events);
-        if (!events.isEmpty()) {
+        if (!events.isEmpty() || !now.privacy().equals(before.privacy())) { // some may appear or vanish
             book.tell(change, live, events);
         }
         return change.build();

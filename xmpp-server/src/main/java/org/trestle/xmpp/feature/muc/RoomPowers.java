@@ -39,7 +39,9 @@ final class RoomPowers {
         if (of != null) {
             // Where all see who the others are, those inside also see who of them is away (XEP-0045 9.5, 10.5, 10.8).
             boolean open = room.config().open() && (here != null || own == Affiliation.MEMBER);
-            boolean known = of != Affiliation.OUTCAST && (open || (of == Affiliation.MEMBER && own == of));
+            boolean lists = own != Affiliation.OUTCAST
+                    && room.privacy().listsMembersFor(own, here == null ? Role.NONE : here.role());
+            boolean known = of != Affiliation.OUTCAST && (open || (of == Affiliation.MEMBER && lists));
             Refused.when(
                     !own.atLeast(Affiliation.ADMIN) && !known,
                     Condition.FORBIDDEN,

@@ -104,6 +104,10 @@ final class RoomTalk {
                 "what is for one of them is no message to all");
         Room room = RoomEntry.room(live);
         Occupant sender = sender(live, session);
+        Refused.when(
+                !room.privacy().letsWhisper(sender.role()),
+                Condition.FORBIDDEN,
+                "you may send no private messages in this room");
         List<Occupant> receivers = live.sessions(nick);
         receivers = receivers.stream()
                 .filter(each -> book.rules(live).sees(live.address(), each.jid(), sender.jid()))

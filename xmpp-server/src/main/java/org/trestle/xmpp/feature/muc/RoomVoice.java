@@ -84,6 +84,10 @@ final class RoomVoice {
                         live, to -> new Message(Message.Type.GROUPCHAT, to.jid(), live.address(), null, null, content));
             }
         }
+        for (String nick : live.turned()) {
+            delivery.nextEvent();
+            turned(live, nick);
+        }
     }
 
     // Messages.
@@ -148,7 +152,9 @@ final class RoomVoice {
         if (delivery.isTold(who)) {
             List<Stanza> all = new ArrayList<>();
             for (Occupant other : live.names()) {
-                if (!other.nick().equals(who.nick()) && rules.sees(live.address(), who.jid(), other.jid())) {
+                if (!other.nick().equals(who.nick())
+                        && live.shows(other)
+                        && rules.sees(live.address(), who.jid(), other.jid())) {
                     all.add(seen(live, room, other, who));
                 }
             }
@@ -158,7 +164,7 @@ final class RoomVoice {
             all.add(subject(live, room, who));
             delivery.tell(who, all, when);
         }
-        if (who.first()) {
+        if (who.first() && live.shows(who)) {
             delivery.all(live, to -> to.nick().equals(who.nick()) ? null : line.to(to), when);
         }
         book.listeners(each -> each.came(live.address(), who, endpoints.get(who.session()) != null));
@@ -168,10 +174,38 @@ final class RoomVoice {
         Occupant who = live.called(changed.nick());
         if (who != null) {
             Line line = present(live, who, changed.codes(), changed.reason());
-            delivery.all(live, to -> origin.reflected(line.to(to), to));
+            boolean shown = live.shows(who);
+            if (shown) {
+                live.takeTurned(who.nick());
+            }
+            delivery.all(live, to -> shown || to.nick().equals(who.nick()) ? origin.reflected(line.to(to), to) : null);
             boolean isHere = endpoints.get(who.session()) != null;
             book.listeners(each -> each.changed(live.address(), who, isHere));
         }
+    }
+
+    /** By another role or setting he comes or goes in the eyes of the others. */
+    private void turned(LiveRoom live, String nick) {
+        live.takeTurned(nick);
+        Occupant who = live.called(nick);
+        Room room = live.room();
+        if (who == null || room == null) {
+            return;
+        }
+        Line line = live.shows(who)
+                ? present(live, who, List.of(), Reason.NONE)
+                : line(
+                        live,
+                        room,
+                        who.with(Role.NONE),
+                        room.affiliation(who.jid()),
+                        new byte[0],
+                        List.of(),
+                        Reason.NONE,
+                        ITSELF,
+                        null,
+                        Presence.Type.UNAVAILABLE);
+        delivery.all(live, to -> to.nick().equals(nick) ? null : line.to(to));
     }
 
     private static Stanza required(@Nullable Stanza stanza) {
@@ -251,7 +285,8 @@ final class RoomVoice {
         if (delivery.isTold(who) && own != null) {
             delivery.tell(who, List.of(own), When.NOW);
         }
-        if (!went.still()) {
+        boolean missed = !went.still() && live.shows(went.who()) != live.takeTurned(who.nick());
+        if (missed) {
             delivery.all(live, to -> to.session().equals(who.session()) ? null : line.to(to));
         }
         if (went.codes().contains(307) && !went.reason().actor().isEmpty()) {

@@ -1,13 +1,17 @@
 package org.trestle.xmpp.feature.muc;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
@@ -35,7 +39,7 @@ final class RoomBookTest {
     @Test
     void whatWasDecidedBeforeABanDoesNotUndoIt() throws Refused {
         book.follow((live, row) -> {});
-        Room founded = new Room(RoomConfig.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
+        Room founded = new Room(RoomConfig.DEFAULT, Privacy.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
         assertTrue(applied(change -> book.put(change, book.at(ROOM), founded)));
         LiveRoom live = book.at(ROOM);
         Room read = RoomEntry.room(live);
@@ -44,5 +48,19 @@ final class RoomBookTest {
         assertFalse(applied(change -> book.put(change, live, read.with(RoomConfig.MEETING))));
         assertFalse(applied(change -> book.put(change, live, founded)));
         assertFalse(applied(change -> book.delete(change, live, read)));
+    }
+
+    @Test
+    void aRoomThatEndsAfterItsSubjectIsRead() {
+        byte[] row = new ByteFormat(1).write(out -> {
+            RoomConfig.DEFAULT.write(out);
+            out.writeBoolean(false);
+            out.writeUTF("salt");
+            out.writeInt(0);
+            out.writeBoolean(false);
+        });
+        Room room = Room.decode(new Row(RoomBook.ROOMS, ROOM.toString(), row, 1));
+        assertEquals(Privacy.DEFAULT, room.privacy());
+        assertEquals(row.length, Arrays.mismatch(row, room.encode()));
     }
 }

@@ -1,0 +1,51 @@
+package org.trestle.xmpp.feature.muc;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * What the people of a room get from each other (XEP-0045 7.2.2, 7.5, 9.5), in the words of its form.
+ *
+ * @param whispers who may send private messages: one of {@link #WHISPERS}
+ * @param shown the {@link #ROLES} whose presence the others get
+ * @param listers those of {@link #LISTERS} who get the member list of a semi-anonymous room, beside those who run it
+ */
+record Privacy(String whispers, List<String> shown, List<String> listers) {
+    static final List<String> WHISPERS = List.of("anyone", "participants", "moderators", "none");
+    static final List<String> ROLES = List.of("moderator", "participant", "visitor");
+    static final List<String> LISTERS = List.of("moderator", "participant", "visitor", "member");
+    static final Privacy DEFAULT = new Privacy("anyone", ROLES, List.of("member"));
+
+    boolean letsWhisper(Role role) {
+        return switch (whispers) {
+            case "anyone" -> true;
+            case "participants" -> role != Role.VISITOR;
+            case "moderators" -> role == Role.MODERATOR;
+            default -> false;
+        };
+    }
+
+    boolean shows(Role role) {
+        return shown.contains(role.word());
+    }
+
+    boolean listsMembersFor(Affiliation affiliation, Role role) {
+        return listers.contains(affiliation.word()) || listers.contains(role.word());
+    }
+
+    void write(DataOutputStream out) throws IOException {
+        out.writeUTF(whispers);
+        out.writeUTF(String.join(" ", shown));
+        out.writeUTF(String.join(" ", listers));
+    }
+
+    static Privacy read(DataInputStream in) throws IOException {
+        return new Privacy(in.readUTF(), words(in.readUTF()), words(in.readUTF()));
+    }
+
+    private static List<String> words(String all) {
+        return all.isEmpty() ? List.of() : List.of(all.split(" "));
+    }
+}
