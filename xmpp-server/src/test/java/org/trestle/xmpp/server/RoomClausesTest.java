@@ -166,4 +166,29 @@ final class RoomClausesTest extends RoomScene {
         sends(alice, Message.Type.NORMAL, ROOM, "<x xmlns='" + MUC + "#user'>" + invites + "</x>");
         assertRefused(Condition.RESOURCE_CONSTRAINT, reads(alice, "<error"));
     }
+
+    @Test
+    void whoIsAwayHearsOfHisAffiliation() throws Exception {
+        dave.available(0);
+        cluster.settleAll();
+        assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
+        assertEquals("member", item(reads(dave, "code='101'"), "affiliation"));
+        assertDone(setting("roomadmins", "dave@trestle.test"));
+        assertEquals("admin", item(dave.expect(), "affiliation"));
+        dave.expectNothing();
+    }
+
+    @Test
+    void aNewMemberOfAClosedRoomIsInvitedOnce() throws Exception {
+        dave.available(0);
+        assertDone(setting("membersonly", "1"));
+        assertDone(setting("roomsecret", "sesame"));
+        assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
+        assertHas("<password>sesame<", reads(dave, "<invite from='alice@trestle.test'"));
+        for (String each : List.of("admin", "outcast")) {
+            assertDone(set(alice, admin("<item affiliation='" + each + "' jid='dave@trestle.test'/>")));
+            assertEquals(List.of("101"), codes(dave.expect()));
+        }
+        dave.expectNothing();
+    }
 }

@@ -7,17 +7,20 @@ import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** What only owners do: set up a room, and end it (XEP-0045 10.1, 10.2, 10.9). */
 final class RoomOwner {
     private final RoomBook book;
+    private final RoomLetters letters;
     private final RoomEntry entry;
     private final RoomPowers powers;
 
     RoomOwner(RoomBook book, RoomEntry entry, RoomPowers powers) {
         this.book = book;
+        this.letters = new RoomLetters(book);
         this.entry = entry;
         this.powers = powers;
     }
@@ -41,7 +44,7 @@ final class RoomOwner {
 
     /** Null when nothing is to change. */
     @Nullable
-    Change set(LiveRoom live, Element query, Jid asker) throws Refused {
+    Change set(LiveRoom live, Element query, Jid asker, List<Message> afterwards) throws Refused {
         Room room = owned(live, asker);
         Element destroy = query.child("destroy", Muc.OWNER);
         if (destroy != null) {
@@ -69,6 +72,7 @@ final class RoomOwner {
         if (rules.areMeetings()) {
             now = now.with(now.config().ofMeeting()).with(Privacy.DEFAULT);
         }
+        afterwards.addAll(letters.affiliations(live, room, now, asker));
         return configure(live, room, now, asker);
     }
 

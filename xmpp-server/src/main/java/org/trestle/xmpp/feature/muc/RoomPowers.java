@@ -13,16 +13,19 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Changed;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reason;
 import org.trestle.xmpp.feature.muc.RoomEvent.Went;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Who gives and takes roles and affiliations, and what becomes of those concerned (XEP-0045 8, 9, 10). */
 final class RoomPowers {
     private final RoomBook book;
+    private final RoomLetters letters;
     private final RoomNames names;
 
     RoomPowers(RoomBook book, RoomNames names) {
         this.book = book;
+        this.letters = new RoomLetters(book);
         this.names = names;
     }
 
@@ -92,7 +95,7 @@ final class RoomPowers {
 
     /** Changes several at once, or none of them. */
     @Nullable
-    Change set(LiveRoom live, Element query, Jid asker, String session) throws Refused {
+    Change set(LiveRoom live, Element query, Jid asker, String session, List<Message> afterwards) throws Refused {
         Room room = RoomEntry.room(live);
         Occupant here = live.with(session);
         Affiliation own = room.affiliation(asker);
@@ -141,6 +144,7 @@ final class RoomPowers {
                 edit.role(own, whom, to, why);
             }
         }
+        afterwards.addAll(letters.affiliations(live, room, edit.room, asker));
         return edit.change();
     }
 

@@ -2,6 +2,8 @@ package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -100,30 +102,38 @@ final class RoomQueries {
         } else if (get && request.is("query", Registration.NAMESPACE)) {
             answer(iq, sender, registration.form(live, asker));
         } else if (request.is("query", Registration.NAMESPACE)) {
-            List<Message> afterwards = new ArrayList<>();
-            work.changeForAll(
-                    iq,
-                    sender,
-                    () -> {
-                        afterwards.clear();
-                        return registration.take(book.at(live.address()), request, asker, afterwards);
-                    },
-                    () -> {
-                        afterwards.forEach(each -> switchboard.route(each, null));
-                        answer(iq, sender);
-                    });
+            change(iq, sender, afterwards -> registration.take(book.at(live.address()), request, asker, afterwards));
         } else if (request.is("query", Muc.ADMIN)) {
-            work.changeForAll(
+            change(
                     iq,
                     sender,
-                    () -> powers.set(book.at(live.address()), request, asker, sender.id()),
-                    () -> answer(iq, sender));
+                    afterwards -> powers.set(book.at(live.address()), request, asker, sender.id(), afterwards));
         } else if (request.is("query", Muc.OWNER)) {
-            work.changeForAll(
-                    iq, sender, () -> owner.set(book.at(live.address()), request, asker), () -> answer(iq, sender));
+            change(iq, sender, afterwards -> owner.set(book.at(live.address()), request, asker, afterwards));
         } else {
             extension(iq, request).take(new RoomQuery(book, work, live.address(), iq, sender));
         }
+    }
+
+    /** A change, and the messages that are sent when it is made. */
+    private interface Decision {
+        @Nullable
+        Change decide(List<Message> afterwards) throws Refused;
+    }
+
+    private void change(Iq iq, Endpoint sender, Decision decision) {
+        List<Message> afterwards = new ArrayList<>();
+        work.changeForAll(
+                iq,
+                sender,
+                () -> {
+                    afterwards.clear();
+                    return decision.decide(afterwards);
+                },
+                () -> {
+                    afterwards.forEach(each -> switchboard.route(each, null));
+                    answer(iq, sender);
+                });
     }
 
     private RoomExtension extension(Iq iq, Element request) throws Refused {

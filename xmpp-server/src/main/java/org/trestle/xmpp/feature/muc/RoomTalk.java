@@ -20,10 +20,12 @@ final class RoomTalk {
     private static final String HINTS = "urn:xmpp:hints";
 
     private final RoomBook book;
+    private final RoomLetters letters;
     private final Switchboard switchboard;
 
     RoomTalk(RoomBook book, Switchboard switchboard) {
         this.book = book;
+        this.letters = new RoomLetters(book);
         this.switchboard = switchboard;
     }
 
@@ -149,7 +151,7 @@ final class RoomTalk {
                 if (room.config().membersOnly() && room.affiliation(to) == Affiliation.NONE) {
                     members.add(to.bare().toString());
                 }
-                afterwards.add(invitation(live, room, from, invite, to));
+                afterwards.add(letters.invitation(live, room, from, invite, to));
                 if (sender != null) {
                     book.rules(live)
                             .invited(live.address(), to)
@@ -167,21 +169,6 @@ final class RoomTalk {
             book.tell(change, live, said);
         }
         return more || !said.isEmpty() ? change.build() : null;
-    }
-
-    private Message invitation(LiveRoom live, Room room, Jid from, Element invite, Jid to) {
-        Element.Builder forwarded =
-                Element.of("invite", Muc.USER).attribute("from", from.bare().toString());
-        invite.children().forEach(forwarded::child);
-        Element.Builder x = Element.of("x", Muc.USER).child(forwarded.build());
-        String password =
-                room.config().password().isEmpty() ? null : room.config().password();
-        if (password != null) {
-            x.child("password", password);
-        }
-        List<Element> content = new ArrayList<>(List.of(x.build()));
-        book.extensions().forEach(each -> content.addAll(each.invitation(live.address(), invite, password)));
-        return Message.of(Message.Type.NORMAL, live.address(), to, content.toArray(Element[]::new));
     }
 
     private static void decline(LiveRoom live, Message message, Element declined, List<Message> afterwards)

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
@@ -54,7 +55,7 @@ final class VoiceRequests {
                 .attribute("nick", form.value(NICK))
                 .attribute("role", Role.PARTICIPANT.word())
                 .build();
-        return powers.set(live, Element.of("query", Muc.ADMIN).child(item).build(), from, session);
+        return powers.set(live, Element.of("query", Muc.ADMIN).child(item).build(), from, session, new ArrayList<>());
     }
 
     private static DataForm question(Occupant who) {
