@@ -7,7 +7,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,9 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.igniterealtime.smack.inttest.annotations.SmackIntegrationTest;
-import org.jivesoftware.smackx.muc.MultiUserChatOccupantIntegrationTest;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -47,16 +43,6 @@ final class SinttestIT {
             + "."
             + ProcessHandle.current().pid() / 60 % 250
             + ".";
-
-    /**
-     * Whether these pass hangs on Smack's threads alone, whatever the server does: who waits for an answer goes on before Smack's
-     * listeners have had it, and then removes them, or holds the lock that one of them needs. Smack 4.5.0-beta6 tells listeners first.
-     */
-    private static final Set<String> RACES = Set.of(
-            "mucChangeNicknameInformationTest",
-            "mucJoinPresenceInformationTest",
-            "mucLeaveTest",
-            "mucMaxUsersLimitJoinRoomTest");
 
     /** On a machine that other tests keep busy, the same race can be lost twice. */
     private static final int TRIES = 3;
@@ -146,18 +132,6 @@ final class SinttestIT {
         return tests;
     }
 
-    /** The names that Smack is to be given for a class: disabling some of its tests would disable all. */
-    private static Stream<String> withoutRaces(String test) {
-        Class<?> occupants = MultiUserChatOccupantIntegrationTest.class;
-        return test.equals(occupants.getSimpleName())
-                ? Stream.of(occupants.getMethods())
-                        .filter(method -> method.isAnnotationPresent(SmackIntegrationTest.class))
-                        .map(Method::getName)
-                        .filter(name -> !RACES.contains(name))
-                        .map(name -> test + "." + name)
-                : Stream.of(test);
-    }
-
     private List<String> run(String tests) throws Exception {
         Path results = Files.createTempFile("sinttest", ".txt");
         Path output = Files.createTempFile("sinttest", ".log");
@@ -177,7 +151,7 @@ final class SinttestIT {
                 "-Dsinttest.service=" + TestCluster.DOMAIN,
                 "-D" + SinttestMain.NODES + "="
                         + nodes.stream().map(NodeProcess::address).collect(Collectors.joining(",")),
-                "-Dsinttest.defaultConnection=tcp",
+                "-Dsinttest.defaultConnection=" + SinttestMain.CONNECTION,
                 "-Dsinttest.securityMode=required",
                 "-Djavax.net.ssl.trustStore=" + trust,
                 "-Djavax.net.ssl.trustStorePassword=changeit",
@@ -188,10 +162,7 @@ final class SinttestIT {
                 "-Dsinttest.adminAccountPassword=" + PASSWORD,
                 "-Dsinttest.testRunResultProcessors=" + SinttestResults.class.getName()));
         if (!tests.isEmpty()) {
-            command.add("-Dsinttest.enabledTests="
-                    + Stream.of(tests.split(","))
-                            .flatMap(SinttestIT::withoutRaces)
-                            .collect(Collectors.joining(",")));
+            command.add("-Dsinttest.enabledTests=" + tests);
         }
         command.addAll(List.of("-cp", ClassPath.ofTests(), SinttestMain.class.getName()));
         Process process = new ProcessBuilder(command)

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.igniterealtime.smack.inttest.SmackIntegrationTestFramework;
 import org.igniterealtime.smack.inttest.XmppConnectionDescriptor;
 import org.igniterealtime.smack.inttest.XmppConnectionManager;
@@ -13,6 +14,7 @@ import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
 /** Smack's integration tests; each connection that they make goes to the next one of the nodes that a property names. */
 public final class SinttestMain {
     static final String NODES = "trestle.sinttest.addresses";
+    static final String CONNECTION = "listeners-first";
 
     private SinttestMain() {}
 
@@ -22,12 +24,18 @@ public final class SinttestMain {
             nodes.add(InetAddress.getByName(address));
         }
         AtomicInteger made = new AtomicInteger();
-        XmppConnectionManager.addConnectionDescriptor(
-                XmppConnectionDescriptor.buildWith(XMPPTCPConnection.class, XMPPTCPConnectionConfiguration.class)
-                        .withNickname("tcp")
-                        .applyExtraConfiguration(connection ->
-                                connection.setHostAddress(nodes.get(made.getAndIncrement() % nodes.size())))
-                        .build());
+        Supplier<InetAddress> next = () -> nodes.get(made.getAndIncrement() % nodes.size());
+        offer("tcp", XMPPTCPConnection.class, next); // some tests ask for this very class
+        offer(CONNECTION, SinttestConnection.class, next);
         SmackIntegrationTestFramework.main(arguments);
+    }
+
+    private static void offer(String name, Class<? extends XMPPTCPConnection> kind, Supplier<InetAddress> node)
+            throws Exception {
+        XmppConnectionManager.addConnectionDescriptor(
+                XmppConnectionDescriptor.buildWith(kind, XMPPTCPConnectionConfiguration.class)
+                        .withNickname(name)
+                        .applyExtraConfiguration(connection -> connection.setHostAddress(node.get()))
+                        .build());
     }
 }

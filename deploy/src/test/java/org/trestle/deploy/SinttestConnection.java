@@ -1,0 +1,66 @@
+package org.trestle.deploy;
+
+import org.jivesoftware.smack.StanzaCollector;
+import org.jivesoftware.smack.filter.StanzaFilter;
+import org.jivesoftware.smack.packet.Presence;
+import org.jivesoftware.smack.packet.Stanza;
+import org.jivesoftware.smack.tcp.XMPPTCPConnection;
+import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
+import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.jspecify.annotations.Nullable;
+import org.jxmpp.jid.EntityBareJid;
+
+/**
+ * A test that has waited for a presence goes on only when Smack's listeners have had it, too. Smack wakes the test first, which then
+ * counts what its listeners have not seen yet, removes them, or takes the lock that one of them needs. No stanza is changed, dropped
+ * or reordered.
+ */
+public final class SinttestConnection extends XMPPTCPConnection {
+    /** The framework makes its connections on the thread that runs the tests. */
+    private final Thread tests = Thread.currentThread();
+
+    private volatile @Nullable Presence beingTold;
+
+    public SinttestConnection(XMPPTCPConnectionConfiguration configuration) {
+        super(configuration);
+    }
+
+    @Override
+    protected void invokeStanzaCollectorsAndNotifyRecvListeners(Stanza stanza) {
+        beingTold = stanza instanceof Presence presence && presence.getFrom() != null ? presence : null;
+        try {
+            super.invokeStanzaCollectorsAndNotifyRecvListeners(stanza);
+        } finally {
+            beingTold = null;
+        }
+    }
+
+    /** The last thing that happens before a collector hands out its answer. */
+    @Override
+    public void removeStanzaCollector(StanzaCollector collector) {
+        super.removeStanzaCollector(collector);
+        Presence answer = beingTold;
+        StanzaFilter awaited = collector.getStanzaFilter();
+        if (answer == null || !tests.equals(Thread.currentThread()) || awaited == null || !awaited.accept(answer)) {
+            return;
+        }
+        EntityBareJid from = answer.getFrom().asEntityBareJidIfPossible();
+        if (from == null) {
+            return;
+        }
+        Object room = MultiUserChatManager.getInstanceFor(this).getMultiUserChat(from);
+        try {
+            while (answer.equals(beingTold)) {
+                // Waiting lends these two locks, which the test may hold, to the reader and to the listeners.
+                synchronized (collector) {
+                    collector.wait(1);
+                }
+                synchronized (room) {
+                    room.wait(1);
+                }
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
