@@ -297,6 +297,7 @@ final class Node implements AutoCloseable {
                         new DrainAlarms(cluster),
                         syslog),
                 timers);
+        AllAlarms allAlarms = new AllAlarms(alarms, cluster);
         Bridges bridges = new Bridges(cluster, callBridges, settings);
         Watch watch = new Watch(cluster, timers, new Counters(metrics), bridges);
         Journal timeline = new Journal(config.data(), cluster, bridges::name, timers, changes::later);
@@ -333,7 +334,7 @@ final class Node implements AutoCloseable {
                 timeline,
                 turn,
                 new RelayRefusals(turn.journal(), cluster),
-                new AllAlarms(alarms, cluster),
+                allAlarms,
                 new AlarmsOut(options.alarms(), config.node().name(), cluster, alarms, timers),
                 diagnosis.dns(),
                 diagnosis.probe(),
@@ -398,7 +399,7 @@ final class Node implements AutoCloseable {
                 options.xmpp().limits(),
                 administrators,
                 commands.verbs(),
-                new OlderRoute.Parts(cluster, settings, callBridges, others, alarms, timers::now),
+                new OlderRoute.Parts(cluster, settings, callBridges, others, allAlarms, timers::now),
                 relays,
                 new JoinRoute(
                         new CallSearch(

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Role;
+import org.trestle.node.alarms.Alarm;
+import org.trestle.node.alarms.AllAlarms;
 import org.trestle.node.turn.LoopbackRelay;
 import org.trestle.node.turn.other.OfferedRelays;
 import org.trestle.node.turn.other.OtherRelays;
@@ -56,7 +58,12 @@ final class OlderApiTest {
         relays = new OtherRelays(node.cluster().tables());
         people = new TestPeople();
         OlderRoute.Parts parts = new OlderRoute.Parts(
-                node.cluster(), node.settings(), node.callBridges(), relays, node.alarms, () -> NOW);
+                node.cluster(),
+                node.settings(),
+                node.callBridges(),
+                relays,
+                new AllAlarms(node.alarms, node.cluster()),
+                () -> NOW);
         door = new Door(new OlderRoute(parts, people.administrators, desk));
     }
 
@@ -195,6 +202,16 @@ final class OlderApiTest {
         assertEquals(401, door.get(SERVERS).statusCode());
         assertEquals(400, ask("POST", SERVERS, "type=cms&type=standard").statusCode());
         assertEquals(400, ask("POST", SERVERS, "type=%").statusCode());
+    }
+
+    @Test
+    void alarmsOfOtherNodesAreThereToo() throws Exception {
+        node.status = Statuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
+        node.elsewhere.add(new Alarm(Alarm.BRIDGE_REFUSED, "cb1", "error", "cb1 cannot connect", "give it the secret"));
+        NodeList all = xml("GET", "/api/v1/system/alarms", "").getElementsByTagName("alarm");
+        Element last = (Element) all.item(all.getLength() - 1);
+        assertEquals("xmpp2: cb1 cannot connect", text(last, "description"));
+        assertEquals("xmpp2", text(last, "node"));
     }
 
     @Test

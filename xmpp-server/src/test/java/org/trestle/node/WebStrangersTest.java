@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.http.HttpLimits;
+import org.trestle.node.alarms.AllAlarms;
 import org.trestle.node.turn.other.OtherRelays;
 import org.trestle.node.web.Door;
 import org.trestle.node.web.api.CommandRoute;
@@ -51,7 +52,7 @@ final class WebStrangersTest {
                 node.settings(),
                 node.callBridges(),
                 new OtherRelays(node.cluster().tables()),
-                node.alarms,
+                new AllAlarms(node.alarms, node.cluster()),
                 () -> Instant.EPOCH);
         door = new Door(
                 new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5)),

@@ -1,11 +1,9 @@
 package org.trestle.node.alarms;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.trestle.node.alarms.AllAlarms.Seen;
 import org.trestle.node.console.Ages;
-import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
@@ -33,9 +31,6 @@ public final class AlarmCommands implements Capability {
 
     private static final Fields<List<Seen>> ALARMS =
             Fields.lines("alarms", ALARM, AlarmCommands::line, "nothing is wrong, as far as this node can see");
-
-    /** Longer than a node is waited for, and shorter than the doctor has. */
-    private static final Duration PATIENCE = Duration.ofSeconds(4);
 
     /** Those of this node are found by others, which know whom it hurts. */
     private static final Set<String> TOLD_ELSEWHERE = Set.of(
@@ -66,16 +61,16 @@ public final class AlarmCommands implements Capability {
     @Override
     public List<Verb<?>> verbs() {
         return List.of(Verb.look(
-                "xmpp alarms", "", "shows what is wrong now, on all nodes, and what to do", ALARMS, request -> now()));
-    }
-
-    private List<Seen> now() throws ConsoleException {
-        return Await.done(alarms.now(), PATIENCE);
+                "xmpp alarms",
+                "",
+                "shows what is wrong now, on all nodes, and what to do",
+                ALARMS,
+                request -> alarms.now()));
     }
 
     @Override
     public List<Finding> findings() throws ConsoleException {
-        return now().stream()
+        return alarms.now().stream()
                 .filter(seen -> !seen.node().isEmpty()
                         || !TOLD_ELSEWHERE.contains(seen.active().alarm().type()))
                 .map(AlarmCommands::finding)

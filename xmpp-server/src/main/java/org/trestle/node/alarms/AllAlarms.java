@@ -8,15 +8,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.node.alarms.Alarms.Active;
+import org.trestle.node.console.Await;
 import org.trestle.node.people.Everyone;
+import org.trestle.node.shell.ConsoleException;
 
 /** What is wrong on any node: a call bridge that another node turns away, or its full disk, is known only there. Any thread. */
 public final class AllAlarms {
     private static final String SUBJECT = "alarms";
+
+    /** Longer than a node is waited for, and shorter than the doctor has. */
+    private static final Duration PATIENCE = Duration.ofSeconds(4);
 
     private final Alarms own;
     private final Cluster cluster;
@@ -27,9 +31,9 @@ public final class AllAlarms {
      *
      * @param node another one, which alone sees it; empty when this node does
      */
-    record Seen(Active active, String node) {
+    public record Seen(Active active, String node) {
         /** In words that are true on this node. */
-        String words() {
+        public String words() {
             String words = active.alarm().words();
             return node.isEmpty() || words.contains(node) ? words : node + ": " + words;
         }
@@ -46,9 +50,9 @@ public final class AllAlarms {
         return own;
     }
 
-    /** This node's first. Waits some seconds for nodes that do not answer. */
-    CompletionStage<List<Seen>> now() {
-        return everyone.ask(SUBJECT).thenApply(answers -> merged(answers.rows()));
+    /** This node's first. Blocks some seconds for nodes that do not answer. */
+    public List<Seen> now() throws ConsoleException {
+        return merged(Await.done(everyone.ask(SUBJECT), PATIENCE).rows());
     }
 
     private List<Seen> merged(Map<String, List<List<String>>> rows) {

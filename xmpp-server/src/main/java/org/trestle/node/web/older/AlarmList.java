@@ -3,30 +3,34 @@ package org.trestle.node.web.older;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.Alarms;
 import org.trestle.node.alarms.Alarms.Active;
+import org.trestle.node.alarms.AllAlarms;
+import org.trestle.node.alarms.AllAlarms.Seen;
+import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 import org.trestle.xmpp.xml.Element;
 
-/** {@code system/alarms}. */
+/** {@code system/alarms}, of all nodes. */
 final class AlarmList implements OlderRoute.Resource {
-    private final Alarms alarms;
+    private final AllAlarms alarms;
 
-    AlarmList(Alarms alarms) {
+    AlarmList(AllAlarms alarms) {
         this.alarms = alarms;
     }
 
     @Override
-    public HttpAnswer answer(OlderRequest request) throws FailureDetails {
+    public HttpAnswer answer(OlderRequest request) throws FailureDetails, ConsoleException {
         if (!request.method().equals("GET")) {
             throw OlderRoute.wrongMethod(request);
         }
         return Xml.answer(
                 HttpResponseStatus.OK,
-                request.list("alarms", alarms.active(), active -> active.alarm().type(), AlarmList::element));
+                request.list(
+                        "alarms", alarms.now(), seen -> seen.active().alarm().type(), AlarmList::element));
     }
 
-    private static Element element(Active active) {
+    private static Element element(Seen seen) {
+        Active active = seen.active();
         Alarm alarm = active.alarm();
         Element.Builder element = Xml.of("alarm")
                 .attribute("id", active.id())
@@ -36,7 +40,10 @@ final class AlarmList implements OlderRoute.Resource {
         if (alarm.type().equals(Alarm.RELAY_UNAVAILABLE)) {
             element.child("turnServer", alarm.about());
         }
-        return element.child("description", Printable.of(alarm.words()))
+        if (!seen.node().isEmpty()) {
+            element.child("node", Printable.of(seen.node()));
+        }
+        return element.child("description", Printable.of(seen.words()))
                 .child("cure", Printable.of(alarm.cure()))
                 .build();
     }

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.node.alarms.Alarms;
+import org.trestle.node.alarms.AllAlarms;
 import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -38,7 +38,7 @@ public final class OlderRoute implements HttpRoute {
             SharedSettings settings,
             CallBridges callBridges,
             OtherRelays relays,
-            Alarms alarms,
+            AllAlarms alarms,
             Supplier<Instant> clock) {}
 
     /** What is at one address and below; may block. */
