@@ -16,6 +16,7 @@ import org.trestle.node.doctor.Ground;
 import org.trestle.node.doctor.Machine;
 import org.trestle.node.people.Everyone;
 import org.trestle.node.people.LoginJournal;
+import org.trestle.node.people.Settled;
 import org.trestle.node.probe.BridgeProbe;
 import org.trestle.node.probe.Doors;
 import org.trestle.node.settings.NodeChanges;
@@ -49,6 +50,7 @@ final class Diagnosis implements AutoCloseable {
             Resolver resolver,
             CallBridges callBridges,
             LoginJournal journal,
+            Settled settled,
             BooleanSupplier serving,
             Clocks clocks) {
         threads.allowCoreThreadTimeOut(true);
@@ -57,7 +59,7 @@ final class Diagnosis implements AutoCloseable {
         DnsCheck check = new DnsCheck(sites, resolver, everyone, threads);
         this.dns = new DnsCommands.Parts(changes, resolver, sites, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(
-                new BridgeProbe.Parts(cluster, settings, callBridges, journal, resolver, everyone, threads));
+                new BridgeProbe.Parts(cluster, settings, callBridges, journal, settled, resolver, everyone, threads));
         this.doors = new Doors(new Doors.Parts(
                 cluster, everyone, resolver, config.listen().component(), serving, watch::bridgesConnected, threads));
         this.ground = new Ground(() -> Machine.now(config.data()), clocks);

@@ -70,6 +70,7 @@ import org.trestle.node.people.Entries;
 import org.trestle.node.people.Everyone;
 import org.trestle.node.people.LoginJournal;
 import org.trestle.node.people.People;
+import org.trestle.node.people.Settled;
 import org.trestle.node.pki.DomainFiles;
 import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.KeptFiles;
@@ -278,6 +279,7 @@ final class Node implements AutoCloseable {
         ofOthers.begin();
         Syslog syslog = new Syslog(config.node().name());
         Clocks clocks = new Clocks(config.node().name(), new Everyone(cluster), timers::now);
+        Settled settled = new Settled(callBridges, cluster.directory(), timers::now);
         Alarms alarms = new Alarms(
                 List.of(
                         new ClusterAlarms(cluster),
@@ -289,6 +291,7 @@ final class Node implements AutoCloseable {
                                 settings::domainNames,
                                 cluster.directory(),
                                 journal::refusals,
+                                settled,
                                 timers::now),
                         ofOthers,
                         new ClockAlarms(clocks, timers::nanos),
@@ -311,6 +314,7 @@ final class Node implements AutoCloseable {
                 resolver,
                 callBridges,
                 journal,
+                settled,
                 () -> xmpp.serving().running(),
                 clocks);
         started.push(new Step("diagnosis", diagnosis));

@@ -32,6 +32,7 @@ import org.trestle.node.console.Recorded;
 import org.trestle.node.dns.FakeZones;
 import org.trestle.node.doctor.Machine;
 import org.trestle.node.people.LoginJournal;
+import org.trestle.node.people.Settled;
 import org.trestle.node.shell.Invocation;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.probe.ProbeTarget;
@@ -169,8 +170,10 @@ final class DoctorTest {
         LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli);
         Verdict verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
         journal.refused(new InetSocketAddress("10.61.7.20", 4000), "cb1.example.com", verdict.word(), verdict.words());
+        LocalDirectory directory = new LocalDirectory();
+        Settled settled = new Settled(bridges, directory, () -> NOW);
         node.trouble.addAll(new BridgeAlarms(
-                        bridges, () -> List.of("example.com"), new LocalDirectory(), journal::refusals, () -> NOW)
+                        bridges, () -> List.of("example.com"), directory, journal::refusals, settled, () -> NOW)
                 .now());
         names("cb3", BRIDGES);
         assertTrue(ask(1).startsWith("FAILURE: the call bridge cb1.example.com at 10.61.7.20 cannot connect"));

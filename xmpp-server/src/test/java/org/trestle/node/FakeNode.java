@@ -68,6 +68,7 @@ import org.trestle.node.people.Everyone;
 import org.trestle.node.people.FakeQuestions;
 import org.trestle.node.people.LoginJournal;
 import org.trestle.node.people.People;
+import org.trestle.node.people.Settled;
 import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.NamedFiles;
 import org.trestle.node.pki.Preflight;
@@ -234,6 +235,7 @@ final class FakeNode implements XmppControl, Membership {
                         settings(),
                         callBridges,
                         new LoginJournal(Runnable::run, System::currentTimeMillis),
+                        new Settled(callBridges, directory, Instant::now),
                         zones.resolver(() -> changes.now().dns()),
                         new Everyone(cluster),
                         Runnable::run),

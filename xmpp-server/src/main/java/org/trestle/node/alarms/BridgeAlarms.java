@@ -36,13 +36,14 @@ public final class BridgeAlarms implements Alarms.Source {
             Supplier<List<String>> domains,
             Directory directory,
             Supplier<List<RefusalLine<String>>> refusals,
+            Settled settled,
             Supplier<Instant> clock) {
         this.callBridges = callBridges;
         this.domains = domains;
         this.directory = directory;
         this.refusals = refusals;
         this.clock = clock;
-        this.settled = new Settled(callBridges, directory, clock);
+        this.settled = settled;
     }
 
     @Override

@@ -35,7 +35,6 @@ public final class BridgeProbe {
     private final Parts with;
     private final Knock knock;
     private final LongSupplier nanos;
-    private final Settled settled;
 
     /** Goes to one place as the call bridge, and tells the steps; see {@link BridgeKnock#at}. */
     @FunctionalInterface
@@ -53,6 +52,7 @@ public final class BridgeProbe {
             SharedSettings settings,
             CallBridges callBridges,
             LoginJournal journal,
+            Settled settled,
             Resolver resolver,
             Everyone everyone,
             Executor threads) {}
@@ -65,7 +65,6 @@ public final class BridgeProbe {
         this.with = with;
         this.knock = knock;
         this.nanos = nanos;
-        this.settled = new Settled(with.callBridges(), with.cluster().directory(), Instant::now);
         with.everyone()
                 .answer(
                         SUBJECT,
@@ -159,7 +158,7 @@ public final class BridgeProbe {
         return with.journal().refusals().stream()
                 .filter(line -> shown.equals(line.username())
                         && line.last().isAfter(since)
-                        && settled.isOpen(line.last(), name, jid))
+                        && with.settled().isOpen(line.last(), name, jid))
                 .findFirst()
                 .map(line -> line.detail())
                 .orElse(null);

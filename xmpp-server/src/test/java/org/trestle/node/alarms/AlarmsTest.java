@@ -20,6 +20,7 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.doctor.Machine;
 import org.trestle.node.people.LoginJournal;
+import org.trestle.node.people.Settled;
 import org.trestle.node.pki.Concern;
 import org.trestle.node.turn.LoopbackRelay;
 import org.trestle.node.turn.other.OtherRelay;
@@ -146,8 +147,7 @@ final class AlarmsTest implements Timers {
         TableCallBridges callBridges = new TableCallBridges(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
-        BridgeAlarms source = new BridgeAlarms(
-                callBridges, () -> List.of("example.com"), new LocalDirectory(), journal::refusals, this::now);
+        BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         journal.refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
         assertEquals("[]", types(source), "nobody has heard of it");
@@ -164,8 +164,7 @@ final class AlarmsTest implements Timers {
         callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         LocalDirectory directory = new LocalDirectory();
-        BridgeAlarms source =
-                new BridgeAlarms(callBridges, () -> List.of("example.com"), directory, journal::refusals, this::now);
+        BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         String refused = "[xmppRegistrationFailure authenticationFailure]";
         journal.refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
@@ -190,8 +189,7 @@ final class AlarmsTest implements Timers {
         TableCallBridges callBridges = new TableCallBridges(new LocalTables(), new SecureRandom());
         LocalDirectory directory = new LocalDirectory();
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
-        BridgeAlarms source =
-                new BridgeAlarms(callBridges, () -> List.of("example.com"), directory, journal::refusals, this::now);
+        BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         for (int i = 0; i < 3; i++) {
             assertEquals("[]", types(source), "who tries once is no call bridge");
@@ -229,5 +227,11 @@ final class AlarmsTest implements Timers {
         assertEquals(
                 List.of(new Alarm("certificateEnding", "example.net", "error", "it ends in 5 days", "install another")),
                 source.now());
+    }
+
+    private BridgeAlarms ofBridges(TableCallBridges callBridges, LocalDirectory directory, LoginJournal journal) {
+        Settled settled = new Settled(callBridges, directory, this::now);
+        return new BridgeAlarms(
+                callBridges, () -> List.of("example.com"), directory, journal::refusals, settled, this::now);
     }
 }
