@@ -169,7 +169,8 @@ final class DoctorTest {
                 .secret();
         LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli);
         Verdict verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
-        journal.refused(new InetSocketAddress("10.61.7.20", 4000), "cb1.example.com", verdict.word(), verdict.words());
+        journal.ofComponents()
+                .refused(new InetSocketAddress("10.61.7.20", 4000), "cb1.example.com", verdict.word(), verdict.words());
         LocalDirectory directory = new LocalDirectory();
         Settled settled = new Settled(bridges, directory, () -> NOW);
         node.trouble.addAll(new BridgeAlarms(

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Directory;
+import org.trestle.node.people.Cause;
 import org.trestle.node.people.Settled;
 import org.trestle.turn.journal.Printable;
 import org.trestle.turn.journal.RefusalBook;
@@ -22,7 +23,7 @@ public final class BridgeAlarms implements Alarms.Source {
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
     private final Directory directory;
-    private final Supplier<List<RefusalLine<String>>> refusals;
+    private final Supplier<List<RefusalLine<Cause>>> refusals;
     private final Supplier<Instant> clock;
     private final Settled settled;
     private final StrangeBridges strangers = new StrangeBridges();
@@ -35,7 +36,7 @@ public final class BridgeAlarms implements Alarms.Source {
             CallBridges callBridges,
             Supplier<List<String>> domains,
             Directory directory,
-            Supplier<List<RefusalLine<String>>> refusals,
+            Supplier<List<RefusalLine<Cause>>> refusals,
             Settled settled,
             Supplier<Instant> clock) {
         this.callBridges = callBridges;
@@ -49,8 +50,8 @@ public final class BridgeAlarms implements Alarms.Source {
     @Override
     public List<Alarm> now() {
         Instant since = clock.get().minus(LATELY);
-        List<RefusalLine<String>> lately = refusals.get().stream()
-                .filter(line -> line.last().isAfter(since))
+        List<RefusalLine<Cause>> lately = refusals.get().stream()
+                .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
                 .toList();
         if (lately.isEmpty()) {
             return List.of();
@@ -72,14 +73,14 @@ public final class BridgeAlarms implements Alarms.Source {
                 }
             }
         }
-        List<RefusalLine<String>> strange = lately.stream()
+        List<RefusalLine<Cause>> strange = lately.stream()
                 .filter(line -> !known.contains(String.valueOf(line.username())) && settled.isOpen(line.last()))
                 .toList();
         alarms.addAll(strangers.alarms(strange, since));
         return alarms;
     }
 
-    private static Alarm alarm(String jid, RefusalLine<String> line) {
+    private static Alarm alarm(String jid, RefusalLine<Cause> line) {
         return new Alarm(
                 Alarm.BRIDGE_REFUSED,
                 jid,

@@ -27,7 +27,7 @@ public final class LoginJournal implements LoginWatch {
 
     private final Executor executor;
     private final LongSupplier clock;
-    private final RefusalBook<String> refusals;
+    private final RefusalBook<Cause> refusals;
     private final Object lock = new Object();
     private final LineRate rate = new LineRate(LOGINS_A_SECOND);
 
@@ -38,11 +38,30 @@ public final class LoginJournal implements LoginWatch {
     public LoginJournal(Executor executor, LongSupplier clock) {
         this.executor = executor;
         this.clock = clock;
-        this.refusals = new RefusalBook<>(clock, cause -> cause, "xmpp refusals");
+        this.refusals = new RefusalBook<>(clock, Cause::word, "xmpp refusals");
     }
 
     @Override
     public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
+        write(peer, who, new Cause(cause, false), words);
+    }
+
+    @Override
+    public LoginWatch ofComponents() {
+        return new LoginWatch() {
+            @Override
+            public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
+                write(peer, who, new Cause(cause, true), words);
+            }
+
+            @Override
+            public void admitted(InetSocketAddress peer, String who, boolean secured) {
+                LoginJournal.this.admitted(peer, who, secured);
+            }
+        };
+    }
+
+    private void write(InetSocketAddress peer, @Nullable String who, Cause cause, String words) {
         try {
             executor.execute(() -> {
                 String line = refusals.add(cause, peer.getHostString(), who, words);
@@ -73,7 +92,7 @@ public final class LoginJournal implements LoginWatch {
     }
 
     /** What was refused on this node, the latest first. */
-    public List<RefusalLine<String>> refusals() {
+    public List<RefusalLine<Cause>> refusals() {
         return refusals.refusals();
     }
 }

@@ -26,14 +26,16 @@ final class PeopleReport {
             });
 
     private static final Fields<RefusedLogins> REFUSAL = Fields.<RefusedLogins>of()
-            .with("cause", Schema.TEXT, refused -> refused.line().cause())
+            .with("cause", Schema.TEXT, refused -> refused.line().cause().word())
             .with("node", Schema.TEXT, RefusedLogins::node)
             .with("address", Schema.TEXT, refused -> refused.line().address())
             .optional("username", Schema.TEXT, refused -> refused.line().username())
             .with("detail", Schema.TEXT, refused -> refused.line().detail())
             .with("count", Schema.NUMBER, refused -> refused.line().count())
             .with("first", Schema.TEXT, refused -> refused.line().first())
-            .with("last", Schema.TEXT, refused -> refused.line().last());
+            .with("last", Schema.TEXT, refused -> refused.line().last())
+            .optional(
+                    "component", Schema.FLAG, refused -> refused.line().cause().component());
 
     /**
      * Who was found.
@@ -102,7 +104,7 @@ final class PeopleReport {
             text.append(line.address()).append("  ");
             text.append(line.username() == null ? "-" : line.username()).append("  ");
             text.append(line.times()).append("  ");
-            text.append(line.cause()).append(": ").append(line.detail()).append('\n');
+            text.append(line.cause().word()).append(": ").append(line.detail()).append('\n');
         }
         return heard.found().isEmpty() ? "nobody was refused since the nodes started\n" : text.toString();
     }

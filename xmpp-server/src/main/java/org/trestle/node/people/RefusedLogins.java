@@ -5,25 +5,26 @@ import java.util.List;
 import org.trestle.turn.journal.RefusalLine;
 
 /** Logins that one node has refused for one cause. */
-public record RefusedLogins(String node, RefusalLine<String> line) {
+public record RefusedLogins(String node, RefusalLine<Cause> line) {
 
-    static List<String> row(RefusalLine<String> line) {
+    static List<String> row(RefusalLine<Cause> line) {
         String username = line.username();
         return List.of(
-                line.cause(),
+                line.cause().word(),
                 line.address(),
                 username == null ? "" : username,
                 line.detail(),
                 Long.toString(line.count()),
                 line.first().toString(),
-                line.last().toString());
+                line.last().toString(),
+                Boolean.toString(line.cause().isOfComponent()));
     }
 
     static RefusedLogins of(String node, List<String> row) {
         return new RefusedLogins(
                 node,
                 new RefusalLine<>(
-                        row.get(0),
+                        new Cause(row.get(0), row.size() > 7 ? Boolean.valueOf(row.get(7)) : null),
                         row.get(1),
                         row.get(2).isEmpty() ? null : row.get(2),
                         row.get(3),

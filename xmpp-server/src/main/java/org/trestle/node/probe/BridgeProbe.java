@@ -156,7 +156,8 @@ public final class BridgeProbe {
         Instant since = Instant.now().minus(LATELY);
         String shown = Printable.quoted(jid, RefusalBook.NAME_SHOWN);
         return with.journal().refusals().stream()
-                .filter(line -> shown.equals(line.username())
+                .filter(line -> line.cause().isOfComponent()
+                        && shown.equals(line.username())
                         && line.last().isAfter(since)
                         && with.settled().isOpen(line.last(), name, jid))
                 .findFirst()

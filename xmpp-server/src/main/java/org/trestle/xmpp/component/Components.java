@@ -97,7 +97,7 @@ public final class Components implements ComponentHost, AutoCloseable {
 
     @Override
     public LoginWatch logins() {
-        return context.logins();
+        return context.logins().ofComponents();
     }
 
     @Override

@@ -27,6 +27,11 @@ public interface LoginWatch {
      */
     void refused(InetSocketAddress peer, @Nullable String who, String cause, String words);
 
+    /** The same for the port of components, which are refused for some of the same causes as clients. */
+    default LoginWatch ofComponents() {
+        return this;
+    }
+
     /** A client has a session, a new one or its old one again. */
     void admitted(InetSocketAddress peer, String who, boolean secured);
 }

@@ -149,9 +149,11 @@ final class AlarmsTest implements Timers {
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
-        journal.refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
+        journal.ofComponents().refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
         assertEquals("[]", types(source), "nobody has heard of it");
-        journal.refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        journal.refused(peer, "cb1.example.com", "tls-required", "the client does not start TLS first");
+        assertEquals("[]", types(source), "a client may call itself anything");
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
         assertEquals("[xmppRegistrationFailure authenticationFailure]", types(source));
         assertTrue(source.now().get(0).words().endsWith("at 192.0.2.7 cannot connect: it used another secret"));
         now = now.plus(Duration.ofMinutes(11));
@@ -167,7 +169,7 @@ final class AlarmsTest implements Timers {
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         String refused = "[xmppRegistrationFailure authenticationFailure]";
-        journal.refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
         assertEquals(refused, types(source));
 
         now = now.plusSeconds(1);
@@ -176,7 +178,7 @@ final class AlarmsTest implements Timers {
         assertEquals("[]", types(source), "it got in meanwhile");
 
         now = now.plusSeconds(1);
-        journal.refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
+        journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
         assertEquals(refused, types(source));
         now = now.plusSeconds(1);
         callBridges.del("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
@@ -194,10 +196,12 @@ final class AlarmsTest implements Timers {
         for (int i = 0; i < 3; i++) {
             assertEquals("[]", types(source), "who tries once is no call bridge");
             now = now.plusSeconds(10);
-            journal.refused(peer, null, "tls-required", "a component came without TLS");
-            journal.refused(peer, "cb4.example.com", "no-call-bridge", "no call bridge is named cb4");
-            journal.refused(peer, "cb1.exmaple.com", "unknown-domain", "a component connects below example.com");
+            journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
+            journal.ofComponents().refused(peer, "cb4.example.com", "no-call-bridge", "no call bridge is named cb4");
+            journal.ofComponents()
+                    .refused(peer, "cb1.exmaple.com", "unknown-domain", "a component connects below example.com");
             journal.refused(peer, "bob@exmaple.com", "unknown-domain", "the client wants another domain");
+            journal.refused(peer, null, "tls-required", "a client at the same address is counted apart");
         }
         assertEquals(
                 List.of("\"cb1.exmaple.com\" at 192.0.2.7", "\"cb4.example.com\" at 192.0.2.7", "192.0.2.7"),
@@ -209,13 +213,13 @@ final class AlarmsTest implements Timers {
         directory.attach("cb4.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
         assertEquals("[]", types(source), "that may have been any of them");
         now = now.plusSeconds(1);
-        journal.refused(peer, null, "tls-required", "a component came without TLS");
+        journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
         assertEquals("[xmppComponentRefused authenticationFailure]", types(source));
 
         now = now.plus(Duration.ofDays(1));
         for (String expected : List.of("[]", "[]", "[xmppComponentRefused authenticationFailure]")) {
             now = now.plusSeconds(10);
-            journal.refused(peer, null, "tls-required", "a component came without TLS");
+            journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
             assertEquals(expected, types(source), "what was long ago does not count");
         }
     }

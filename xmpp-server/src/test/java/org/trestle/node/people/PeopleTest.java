@@ -133,10 +133,23 @@ final class PeopleTest {
         assertEquals(
                 List.of("there tls-failed null", "here wrong-password \"alice@example.com\""),
                 refused.found().stream()
-                        .map(each -> each.node() + " " + each.line().cause() + " "
+                        .map(each -> each.node() + " " + each.line().cause().word() + " "
                                 + each.line().username())
                         .toList());
         assertEquals(early.refusals().get(0), refused.found().get(1).line());
+    }
+
+    @Test
+    void aRefusalSaysWhetherItWasAComponentUnlessItsNodeIsOlder() {
+        LoginJournal journal = journal(1_000);
+        journal.ofComponents().refused(new java.net.InetSocketAddress("192.0.2.7", 4000), null, "tls-failed", "no TLS");
+        List<String> row = RefusedLogins.row(journal.refusals().get(0));
+        assertEquals(
+                new Cause("tls-failed", true),
+                RefusedLogins.of("new", row).line().cause());
+        assertEquals(
+                new Cause("tls-failed", null),
+                RefusedLogins.of("old", row.subList(0, 7)).line().cause());
     }
 
     @Test
