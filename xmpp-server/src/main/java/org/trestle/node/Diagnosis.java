@@ -61,7 +61,14 @@ final class Diagnosis implements AutoCloseable {
         this.probe = new BridgeProbe(
                 new BridgeProbe.Parts(cluster, settings, callBridges, journal, settled, resolver, everyone, threads));
         this.doors = new Doors(new Doors.Parts(
-                cluster, everyone, resolver, config.listen().component(), serving, watch::bridgesConnected, threads));
+                cluster,
+                everyone,
+                resolver,
+                config.listen().component(),
+                config.listen().shared(),
+                serving,
+                watch::bridgesConnected,
+                threads));
         this.ground = new Ground(() -> Machine.now(config.data()), clocks);
     }
 

@@ -250,6 +250,7 @@ final class FakeNode implements XmppControl, Membership {
                         new Everyone(cluster),
                         zones.resolver(() -> changes.now().dns()),
                         5223,
+                        0,
                         () -> state().enabled(),
                         watch::bridgesConnected,
                         Runnable::run),

@@ -179,15 +179,26 @@ final class Lint {
         boolean isFound = wanted.purpose() == Purpose.LOGINS
                 && wanted.ports().contains(CLIENTS)
                 && nodes.values().stream().anyMatch(node -> !Collections.disjoint(node, itself));
+        boolean isDirect = !isFound && hasOtherRecord(wanted);
         add(
-                isFound ? Set.of() : Set.of(wanted.purpose()),
+                isFound || isDirect ? Set.of() : Set.of(wanted.purpose()),
                 Reply.words(wanted.owner()) + " has no SRV record: the resolver " + Server.words(reply.server())
                         + " says "
-                        + reply.words() + kept
+                        + reply.words() + kept + (isDirect ? "; only clients that begin with TLS find the nodes" : "")
                         + (isFound
                                 ? "; clients know " + words(itself) + " alone, and no other node when it fails"
                                 : ""),
                 publish(wanted));
+    }
+
+    /** Whether another service of its domain leads the same people here (XEP-0368). */
+    private boolean hasOtherRecord(Wanted missing) {
+        return survey.services().entrySet().stream()
+                .filter(other -> other.getKey().purpose() == missing.purpose()
+                        && other.getKey().domain().equals(missing.domain()))
+                .anyMatch(other -> other.getValue().stream()
+                        .flatMap(tries -> Survey.records(tries).stream())
+                        .anyMatch(record -> isRight(other.getKey(), record)));
     }
 
     /** The lines themselves: they can be copied. */

@@ -130,13 +130,12 @@ final class Publication {
         List<Wanted> wanted = new ArrayList<>();
         Set<Integer> clients =
                 new TreeSet<>(site.nodes().stream().map(Node::clientPort).toList());
-        Set<Integer> direct = new TreeSet<>(clients);
         if (site.sharedPort() != 0) {
-            direct.add(site.sharedPort());
+            clients.add(site.sharedPort());
         }
         for (String domain : site.domains()) {
             wanted.add(new Wanted("_xmpp-client._tcp." + domain + ".", Purpose.LOGINS, clients, true));
-            wanted.add(new Wanted("_xmpps-client._tcp." + domain + ".", Purpose.LOGINS, direct, false));
+            wanted.add(new Wanted("_xmpps-client._tcp." + domain + ".", Purpose.LOGINS, clients, false));
         }
         wanted.add(new Wanted(
                 "_xmpp-component._tcp." + site.domains().get(0) + ".",

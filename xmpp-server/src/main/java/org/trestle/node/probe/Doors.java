@@ -33,6 +33,9 @@ import org.trestle.node.people.Everyone.Answers;
 public final class Doors {
     private static final String SUBJECT = "probe.doors";
 
+    /** In place of a purpose: nodes of a version that does not try this port pass over its rows. */
+    private static final String SHARED = "shared";
+
     private final Parts with;
     private final Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> knock;
 
@@ -40,6 +43,7 @@ public final class Doors {
      * What it works with.
      *
      * @param componentPort of this node: those of the others are taken to be the same
+     * @param sharedPort likewise; 0 when there is none
      * @param open whether XMPP runs here
      * @param bridgesConnected whether there are call bridges, and all are connected
      * @param threads for what blocks
@@ -49,6 +53,7 @@ public final class Doors {
             Everyone everyone,
             Resolver resolver,
             int componentPort,
+            int sharedPort,
             BooleanSupplier open,
             BooleanSupplier bridgesConnected,
             Executor threads) {}
@@ -74,8 +79,11 @@ public final class Doors {
             boolean isHere = peer.id().equals(with.cluster().self());
             if (isHere ? with.open().getAsBoolean() : peer.up()) {
                 Set<InetAddress> addresses = isHere ? Set.of() : addresses(peer);
-                door(doors, peer, Purpose.LOGINS, peer.client().port(), addresses);
-                door(doors, peer, Purpose.BRIDGES, with.componentPort(), addresses);
+                door(doors, peer, Purpose.LOGINS.word(), peer.client().port(), addresses);
+                door(doors, peer, Purpose.BRIDGES.word(), with.componentPort(), addresses);
+                if (with.sharedPort() != 0) {
+                    door(doors, peer, SHARED, with.sharedPort(), addresses);
+                }
             }
         }
         Map<InetSocketAddress, String> shut =
@@ -91,9 +99,9 @@ public final class Doors {
     }
 
     private static void door(
-            Map<Door, Set<InetSocketAddress>> doors, Peer peer, Purpose purpose, int port, Set<InetAddress> addresses) {
+            Map<Door, Set<InetSocketAddress>> doors, Peer peer, String purpose, int port, Set<InetAddress> addresses) {
         doors.put(
-                new Door(peer.name(), purpose.word(), Integer.toString(port)),
+                new Door(peer.name(), purpose, Integer.toString(port)),
                 addresses.stream()
                         .map(address -> new InetSocketAddress(address, port))
                         .collect(Collectors.toCollection(LinkedHashSet::new)));
@@ -132,6 +140,11 @@ public final class Doors {
                         met.computeIfAbsent(door, first -> new ArrayList<>()).add(row.get(3));
                     }
                 }));
+        Set<String> shared = open.stream()
+                .filter(door -> door.purpose().equals(SHARED)
+                        && met.getOrDefault(door, List.of()).contains(""))
+                .map(Door::node)
+                .collect(Collectors.toSet());
         open.removeIf(door -> met.getOrDefault(door, List.of("")).contains(""));
         List<Finding> found = new ArrayList<>();
         for (Purpose purpose : Purpose.values()) {
@@ -142,17 +155,25 @@ public final class Doors {
                 found.add(finding(
                         purpose,
                         shut,
-                        met.getOrDefault(shut.get(0), List.of("")).get(0)));
+                        met.getOrDefault(shut.get(0), List.of("")).get(0),
+                        purpose == Purpose.LOGINS ? shared : Set.of()));
             }
         }
         return found;
     }
 
-    /** Who asks a node wants to know of that node; people and call bridges find another one. */
-    private Finding finding(Purpose purpose, List<Door> shut, String obstacle) {
+    /**
+     * Who asks a node wants to know of that node; people and call bridges find another one.
+     *
+     * @param shared the nodes whose shared port serves this purpose, and is reached
+     */
+    private Finding finding(Purpose purpose, List<Door> shut, String obstacle, Set<String> shared) {
         List<String> nodes = shut.stream().map(Door::node).toList();
         boolean isHere = with.cluster().status().peers().stream()
-                .anyMatch(peer -> peer.id().equals(with.cluster().self()) && nodes.contains(peer.name()));
+                .anyMatch(peer -> peer.id().equals(with.cluster().self())
+                        && nodes.contains(peer.name())
+                        && !shared.contains(peer.name()));
+        String otherWay = nodes.stream().filter(shared::contains).collect(Collectors.joining(", "));
         boolean isOpenToSome =
                 purpose == Purpose.BRIDGES && with.bridgesConnected().getAsBoolean();
         String port = shut.stream().map(Door::port).distinct().collect(Collectors.joining(" or "));
@@ -160,7 +181,8 @@ public final class Doors {
                 Layer.NETWORK,
                 isHere && !isOpenToSome ? Set.of(purpose) : Set.of(),
                 "no other node gets through to port " + port + " of " + String.join(", ", nodes) + ": " + obstacle
-                        + (isOpenToSome ? "; the call bridges are connected all the same" : ""),
+                        + (isOpenToSome ? "; the call bridges are connected all the same" : "")
+                        + (otherWay.isEmpty() ? "" : "; people come in by the shared port of " + otherWay),
                 "let TCP to port " + port + " through to " + String.join(", ", nodes) + ", from "
                         + (purpose == Purpose.LOGINS
                                 ? "everybody"

@@ -27,12 +27,16 @@ final class LintTest {
             8443);
 
     private static List<Finding> findings(FakeZones zones) {
+        return findings(SITE, zones);
+    }
+
+    private static List<Finding> findings(Site site, FakeZones zones) {
         Resolver resolver = zones.resolver(() -> DnsState.OF_THE_MACHINE);
-        Survey survey = Survey.of(resolver, Publication.wanted(SITE))
+        Survey survey = Survey.of(resolver, Publication.wanted(site))
                 .toCompletableFuture()
                 .join();
-        Map<String, Set<InetAddress>> nodes = Sites.addresses(SITE, resolver);
-        return Lint.findings(survey, Publication.lines(SITE), nodes);
+        Map<String, Set<InetAddress>> nodes = Sites.addresses(site, resolver);
+        return Lint.findings(survey, Publication.lines(site), nodes);
     }
 
     private static void only(FakeZones zones, Set<Purpose> stops, String... parts) {
@@ -71,6 +75,21 @@ final class LintTest {
                 new FakeZones().server("10.0.0.53", FakeZones.right("5223 xmpp2", "5222 xmpp2")),
                 Set.of(),
                 "(0 1 5222 xmpp2.example.com) names port 5222, which should be 5223");
+    }
+
+    @Test
+    void recordsMayNameTheSharedPortAlone() {
+        Site site = new Site(SITE.domains(), SITE.nodes(), 5223, 443, 8443);
+        assertEquals(
+                List.of(), findings(site, new FakeZones().server("10.0.0.53", FakeZones.right(" 5222 ", " 443 "))));
+    }
+
+    @Test
+    void recordsForTlsAtOnceLetPeopleIn() {
+        only(
+                new FakeZones().server("10.0.0.53", FakeZones.right("_xmpp-client", "_xmpps-client")),
+                Set.of(),
+                "only clients that begin with TLS");
     }
 
     @Test

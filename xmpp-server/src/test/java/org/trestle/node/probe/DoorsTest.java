@@ -31,6 +31,7 @@ final class DoorsTest {
     private final Set<String> two = new HashSet<>();
     private final Set<String> three = new HashSet<>();
     private final Map<NodeId, Boolean> open = new HashMap<>();
+    private final Map<NodeId, Integer> shared = new HashMap<>();
     private boolean bridgesConnected;
 
     private Doors node(NodeId self, FakeQuestions questions, Set<String> shut) {
@@ -41,6 +42,7 @@ final class DoorsTest {
                         new Everyone(cluster),
                         new Resolver(() -> DnsState.OF_THE_MACHINE, List::of),
                         5223,
+                        shared.getOrDefault(self, 0),
                         () -> open.getOrDefault(self, true),
                         () -> bridgesConnected,
                         Runnable::run),
@@ -93,5 +95,21 @@ final class DoorsTest {
         assertEquals(Set.of(Purpose.BRIDGES), seen().get(0).stops());
         bridgesConnected = true;
         assertEquals(Set.of(), seen().get(0).stops());
+    }
+
+    @Test
+    void peopleMayComeByTheSharedPortAlone() {
+        two.addAll(Set.of("10.61.7.1:5222", "10.61.7.1:5223"));
+        three.addAll(two);
+        shared.put(ONE, 443);
+        assertEquals(Set.of(Purpose.LOGINS), seen().get(0).stops(), "nobody has tried it");
+        shared.put(TWO, 443);
+        assertEquals(Set.of(), seen().get(0).stops());
+        assertEquals(
+                "no other node gets through to port 5222 of node1: no answer; people come in by the shared port of node1",
+                seen().get(0).words());
+        assertEquals(Set.of(Purpose.BRIDGES), seen().get(1).stops(), "it is not for call bridges");
+        two.add("10.61.7.1:443");
+        assertEquals(Set.of(Purpose.LOGINS), seen().get(0).stops());
     }
 }
