@@ -2,7 +2,6 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
@@ -85,12 +84,12 @@ final class PackageIT {
         type("xmpp", "domain", "example.com");
         Files.writeString(machine.resolve("password"), "alice's\n");
         type("xmpp", "user", "add", "alice@example.com", "--password-file", "/password");
-        String refusal =
-                assertThrows(IOException.class, () -> type(beforeTheEnd())).getMessage();
-        assertTrue(refusal.contains("this node is alone"), refusal);
         stop(node);
 
         boolean booted = boot();
+        if (booted) {
+            type("systemctl", "start", "trestle"); // the new unit stops the old node
+        }
         type("dpkg", "--force-depends", "-i", "/trestle.deb");
         for (String file :
                 List.of("man/man1/xmpp.1.gz", "man/man5/trestle.conf.5.gz", "bash-completion/completions/xmpp")) {
@@ -104,6 +103,12 @@ final class PackageIT {
         }
 
         type("dpkg", "-r", "trestle");
+        if (booted) {
+            String journal = type("journalctl", "--unit", "trestle", "--output", "cat");
+            assertEquals(
+                    2, journal.lines().filter(line -> line.endsWith(" stopped")).count(), journal);
+            assertFalse(journal.contains("FAILURE") || journal.contains("this node is alone"), journal);
+        }
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "programs are gone");
         assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "data stays");
         type("dpkg", "-P", "trestle");
@@ -125,18 +130,6 @@ final class PackageIT {
         inside = new ArrayList<>(booted.wrapper());
         inside.addAll(List.of("env", "-u", "TRESTLE_JAVA_OPTS"));
         return true;
-    }
-
-    /** What systemd runs before it stops the node. */
-    private String[] beforeTheEnd() throws IOException {
-        try (Stream<String> unit = Files.lines(machine.resolve("lib/systemd/system/trestle.service"))) {
-            String prefix = "ExecStop=-";
-            return unit.filter(line -> line.startsWith(prefix))
-                    .findFirst()
-                    .orElseThrow()
-                    .substring(prefix.length())
-                    .split(" ");
-        }
     }
 
     /** Types what the package said, and waits until the node serves. */
