@@ -102,6 +102,10 @@ final class PackageIT {
             stop(again);
         }
 
+        if (booted) {
+            staysDownWithAWrongOption("trestle-turn", "turn.conf");
+        }
+
         type("dpkg", "-r", "trestle");
         if (booted) {
             String journal = type("journalctl", "--unit", "trestle", "--output", "cat");
@@ -114,6 +118,14 @@ final class PackageIT {
         type("dpkg", "-P", "trestle");
         assertFalse(Files.exists(machine.resolve("var/lib/trestle")));
         assertFalse(Files.exists(machine.resolve("etc/trestle")));
+    }
+
+    private void staysDownWithAWrongOption(String unit, String file) throws IOException, InterruptedException {
+        Path configuration = Files.writeString(machine.resolve("etc/trestle").resolve(file), "trestle.lisen = 1\n");
+        type("chmod", "a+r", "/etc/trestle/" + file);
+        type("sh", "-c", "! systemctl restart " + unit);
+        assertEquals("failed\n", type("systemctl", "show", "--value", "--property", "SubState", unit));
+        Files.delete(configuration);
     }
 
     /** Switches the copy on, as a machine whose disk was filled before; false where that is not possible. */

@@ -11,7 +11,15 @@ import org.slf4j.LoggerFactory;
 final class ServiceManager {
     private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
 
+    /** Of sysexits.h. */
+    private static final int EX_CONFIG = 78;
+
     private ServiceManager() {}
+
+    /** The exit code for a configuration that is refused: 1, unless a unit wants to tell it from what another start may cure. */
+    static int wrongConfiguration() {
+        return "1".equals(System.getenv("TRESTLE_EX_CONFIG")) ? EX_CONFIG : 1;
+    }
 
     static void ready() {
         if (System.getenv("NOTIFY_SOCKET") == null) {

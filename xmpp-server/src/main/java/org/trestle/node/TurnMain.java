@@ -84,7 +84,7 @@ public final class TurnMain {
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException wrong) {
             err.println("trestle: the relay does not start: " + wrong.getMessage());
-            return 1;
+            return wrong instanceof ConfigurationException ? ServiceManager.wrongConfiguration() : 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             return 1;
