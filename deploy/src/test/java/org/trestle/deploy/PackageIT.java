@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -30,7 +33,7 @@ final class PackageIT {
 
     @BeforeEach
     void copy() throws Exception {
-        Programs.need("dpkg", "adduser", "runuser");
+        Programs.need("dpkg", "adduser", "runuser", "openssl");
         Namespaces network;
         Path place = Files.createTempDirectory("trestle-it-");
         closing.add(() -> Files.delete(place));
@@ -86,6 +89,7 @@ final class PackageIT {
         type("xmpp", "user", "add", "alice@example.com", "--password-file", "/password");
         stop(node);
 
+        List<String> withoutSystemd = inside;
         boolean booted = boot();
         if (booted) {
             type("systemctl", "start", "trestle"); // the new unit stops the old node
@@ -98,6 +102,7 @@ final class PackageIT {
         // With systemd, the node answers when the package is installed.
         Process again = booted ? null : start();
         assertTrue(type("xmpp", "user", "list").contains("alice@example.com"));
+        aliceLogsIn();
         if (again != null) {
             stop(again);
         }
@@ -115,9 +120,62 @@ final class PackageIT {
         }
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "programs are gone");
         assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "data stays");
+        type("cp", "-a", "/var/lib/trestle", "/srv/its data");
         type("dpkg", "-P", "trestle");
         assertFalse(Files.exists(machine.resolve("var/lib/trestle")));
         assertFalse(Files.exists(machine.resolve("etc/trestle")));
+
+        inside = withoutSystemd;
+        theArchiveGoesOnWith("/srv/its data");
+    }
+
+    /** In a path with a space, as a user who cannot write there, without a home and a locale. */
+    private void theArchiveGoesOnWith(String data) throws IOException, InterruptedException {
+        unpack(Files.createDirectories(machine.resolve("opt/an archive")));
+        type("chmod", "-R", "a=rX", "/opt/an archive");
+        type("chown", "-R", "nobody", data);
+        String program = "/opt/an archive/bin/trestle";
+        Process node = start("nobody", "env", "-i", "PATH=/usr/bin:/bin", program, "run", "--node", data);
+        aliceLogsIn();
+        stop(node);
+    }
+
+    /** Only {@code -Prelease} makes the archive with its own Java; else it is the same folder without one. */
+    private static void unpack(Path folder) throws IOException, InterruptedException {
+        String ending = "-linux-" + System.getProperty("os.arch") + ".tar.gz";
+        try (Stream<Path> made = Files.list(NodeProcess.DISTRIBUTION.resolveSibling("."))) {
+            Optional<String> archive = made.map(Path::toString)
+                    .filter(name -> name.endsWith(ending))
+                    .findFirst();
+            if (archive.isPresent()) {
+                Shell.run("tar", "-xf", archive.get(), "--strip-components=1", "-C", folder.toString());
+            } else {
+                Shell.run("cp", "-a", NodeProcess.DISTRIBUTION + "/.", folder.toString());
+            }
+        }
+    }
+
+    /** From the machine itself: nothing else reaches one that is booted. */
+    private void aliceLogsIn() throws IOException {
+        String proof = Base64.getEncoder().encodeToString("\0alice\0alice's".getBytes(StandardCharsets.UTF_8));
+        Path sent = Files.writeString(
+                machine.resolve("sent"),
+                "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'"
+                        + " to='example.com' version='1.0'>"
+                        + "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>" + proof + "</auth>");
+        File heard = machine.resolve("heard").toFile();
+        List<String> command = new ArrayList<>(inside);
+        command.addAll(List.of("openssl", "s_client", "-quiet", "-connect", "127.0.0.1:5222"));
+        Process client = new ProcessBuilder(command)
+                .redirectInput(sent.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(heard)
+                .start();
+        closing.add(() -> client.destroyForcibly().waitFor());
+        Await.untilTrue(
+                Await.SOON,
+                () -> "alice is let in: " + read(heard),
+                () -> read(heard).contains("<success"));
     }
 
     private void staysDownWithAWrongOption(String unit, String file) throws IOException, InterruptedException {
@@ -146,9 +204,13 @@ final class PackageIT {
 
     /** Types what the package said, and waits until the node serves. */
     private Process start() throws IOException {
+        return start("trestle", "trestle", "run", "--config", "/etc/trestle/trestle.conf");
+    }
+
+    private Process start(String user, String... words) throws IOException {
         List<String> command = new ArrayList<>(inside);
-        command.addAll(List.of("runuser", "-u", "trestle", "--"));
-        command.addAll(List.of("trestle", "run", "--config", "/etc/trestle/trestle.conf"));
+        command.addAll(List.of("runuser", "-u", user, "--"));
+        command.addAll(List.of(words));
         File log = machine.resolve("log").toFile();
         Process node = new ProcessBuilder(command)
                 .redirectErrorStream(true)
