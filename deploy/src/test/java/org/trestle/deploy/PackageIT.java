@@ -108,16 +108,11 @@ final class PackageIT {
         }
 
         if (booted) {
+            onlyANodeAmongOthersIsEmptied();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
         }
 
         type("dpkg", "-r", "trestle");
-        if (booted) {
-            String journal = type("journalctl", "--unit", "trestle", "--output", "cat");
-            assertEquals(
-                    2, journal.lines().filter(line -> line.endsWith(" stopped")).count(), journal);
-            assertFalse(journal.contains("FAILURE") || journal.contains("this node is alone"), journal);
-        }
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "programs are gone");
         assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "data stays");
         type("cp", "-a", "/var/lib/trestle", "/srv/its data");
@@ -176,6 +171,21 @@ final class PackageIT {
                 Await.SOON,
                 () -> "alice is let in: " + read(heard),
                 () -> read(heard).contains("<success"));
+    }
+
+    private void onlyANodeAmongOthersIsEmptied() throws IOException, InterruptedException {
+        String refusal = "this node is alone";
+        String upgrade = type("journalctl", "--unit", "trestle");
+        assertTrue(upgrade.contains(" stopped\n") && !upgrade.contains(refusal), upgrade);
+
+        // The unit is told of three voters; the node knows better, and its refusal shows that it was asked.
+        String status = type("xmpp", "cluster", "status", "--json");
+        Files.writeString(
+                machine.resolve("usr/lib/trestle/bin/xmpp"),
+                "#!/bin/sh\ncat <<'END'\n" + status.replace("\"voters\":1", "\"voters\":3") + "END\n");
+        type("systemctl", "restart", "trestle");
+        String restart = type("journalctl", "--unit", "trestle");
+        assertTrue(restart.contains(refusal), restart);
     }
 
     private void staysDownWithAWrongOption(String unit, String file) throws IOException, InterruptedException {
