@@ -338,4 +338,12 @@ final class DoctorTest {
         node.drain("xmpp9.example.com");
         names("this node takes no clients: they are sent to xmpp9.example.com");
     }
+
+    @Test
+    void anAddressOfIpv6IsLookedUp() throws Exception {
+        node.zones.server("10.61.7.53", "xmpp1.example.com. 300 IN AAAA 2001:db8:1:2:3:4:5:6");
+        Recorded terminal = new Recorded();
+        node.commands().run(new Invocation("dns", List.of("lookup", "aaaa", "xmpp1.example.com")), terminal);
+        assertTrue(terminal.shown().contains("2001:db8:1:2:3:4:5:6"), terminal::shown);
+    }
 }
