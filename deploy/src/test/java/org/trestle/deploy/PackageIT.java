@@ -110,6 +110,7 @@ final class PackageIT {
         if (booted) {
             onlyANodeAmongOthersIsEmptied();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
+            staysDownWithAWrongOption("trestle", "trestle.conf");
         }
 
         type("dpkg", "-r", "trestle");

@@ -112,7 +112,7 @@ public final class Main {
             config = NodeOptions.load(arguments.config(), arguments.data());
         } catch (ConfigurationException wrong) {
             err.println("trestle: " + wrong.getMessage());
-            return 1;
+            return ServiceManager.wrongConfiguration();
         }
         Logs.set(config.node().log());
         return run(config, err);
