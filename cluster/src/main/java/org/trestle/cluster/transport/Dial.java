@@ -11,7 +11,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetAddress;
@@ -79,6 +78,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel made) {
+                        context.watchPath(made.config());
                         SslHandler ssl = new SslHandler(tls.client());
                         ssl.setHandshakeTimeoutMillis(
                                 context.limits.handshakeTime().toMillis());
@@ -86,11 +86,6 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
                         made.pipeline().addLast(ssl, decoder, Dial.this);
                     }
                 });
-        if (context.epoll()) {
-            // Bytes that nobody acknowledges mean a dead path: without this the kernel tries for a quarter of an hour.
-            bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, (int)
-                    context.limits.silence().toMillis());
-        }
         ChannelFuture connecting = bootstrap.connect(
                 new InetSocketAddress(address, link.peer().address().port()));
         channel = connecting.channel();

@@ -1,13 +1,17 @@
 package org.trestle.cluster.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.List;
@@ -19,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,10 +102,6 @@ final class LinkContext {
         }
     }
 
-    boolean epoll() {
-        return epoll;
-    }
-
     Class<? extends SocketChannel> socketType() {
         return socketType(group);
     }
@@ -115,5 +116,22 @@ final class LinkContext {
 
     Class<? extends ServerChannel> serverType() {
         return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+    }
+
+    /**
+     * Lets the system end a connection whose path is dead, or that the other end gave up in a partition. It would stay open for minutes
+     * or hours, and its node would not count as {@linkplain Ties#areAbandoned ended} when it is killed.
+     */
+    void watchPath(ChannelConfig config) {
+        config.setOption(ChannelOption.SO_KEEPALIVE, true);
+        if (epoll) {
+            config.setOption(EpollChannelOption.TCP_KEEPIDLE, 1);
+            config.setOption(EpollChannelOption.TCP_KEEPINTVL, 1);
+            config.setOption(
+                    EpollChannelOption.TCP_USER_TIMEOUT, (int) limits.silence().toMillis());
+        } else {
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), 1);
+            config.setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), 1);
+        }
     }
 }

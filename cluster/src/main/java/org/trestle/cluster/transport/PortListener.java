@@ -2,13 +2,10 @@ package org.trestle.cluster.transport;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.socket.nio.NioChannelOption;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster port: binds it, and gives every connection to a {@link SniSelector}. */
@@ -54,7 +50,6 @@ final class PortListener {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, context.limits.handshakes())
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(Dial.HIGH_WATER / 4, Dial.HIGH_WATER))
@@ -62,7 +57,7 @@ final class PortListener {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        probe(channel.config());
+                        context.watchPath(channel.config());
                         accept(channel);
                     }
                 })
@@ -80,19 +75,6 @@ final class PortListener {
                         done.cause()));
             }
         });
-    }
-
-    /**
-     * Nothing is written to a one-way link here, so one that its node gave up in a partition would stay open for hours, and that node
-     * would never count as {@linkplain Ties#areAbandoned ended}. The system asks instead, after a second of silence.
-     */
-    private void probe(ChannelConfig config) {
-        boolean epoll = context.epoll();
-        config.setOption(
-                epoll ? EpollChannelOption.TCP_KEEPIDLE : NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), 1);
-        config.setOption(
-                epoll ? EpollChannelOption.TCP_KEEPINTVL : NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL),
-                1);
     }
 
     private void accept(Channel channel) {
