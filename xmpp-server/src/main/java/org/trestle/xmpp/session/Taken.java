@@ -135,10 +135,10 @@ final class Taken {
         }
     }
 
-    /** The client comes back, and is told what this node knows. */
+    /** The client comes back, and is told all that this node has taken: what it sent again would be counted twice. */
     int again() {
         requests.clear();
-        raise(handled(), handled());
+        raise(all - uncounted, all - uncounted);
         return safe;
     }
 
