@@ -9,6 +9,9 @@ public interface Cluster {
     /** From this {@link #level} on all members say what they have given to components. */
     int RECEIPTS = 3;
 
+    /** From this one on an heir says that it is willing, outlasts its own epochs, and can be asked for a session more than once. */
+    int LASTING_HEIRS = 4;
+
     NodeId self();
 
     Tables tables();

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Heirs.Heir;
 import org.trestle.cluster.api.NodeId;
@@ -118,7 +119,7 @@ public final class ClusterState implements StateMachine {
     /** {@code isBack}: it begins its next epoch with this entry. */
     private Reply node(NodeId node, NodeView.Outcome outcome, boolean isBack) {
         Runnable ended =
-                outcome.ends() ? sessions.end(node, heir(node), isBack && level() >= Levels.WILLING) : () -> {};
+                outcome.ends() ? sessions.end(node, heir(node), isBack && level() >= Cluster.LASTING_HEIRS) : () -> {};
         outcome.begins().run();
         ended.run();
         limit();
@@ -132,7 +133,7 @@ public final class ClusterState implements StateMachine {
         return heir != null
                         && level() >= Levels.HEIRS
                         && !heir.node().equals(node)
-                        && (level() >= Levels.WILLING
+                        && (level() >= Cluster.LASTING_HEIRS
                                 ? nodes.unbroken(heir.node(), heir.epoch())
                                 : nodes.current(heir.node(), heir.epoch()))
                 ? heir.node()

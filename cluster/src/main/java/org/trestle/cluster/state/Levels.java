@@ -17,14 +17,8 @@ final class Levels {
     /** Sessions can wait for their clients, and move ({@link StateHeirs}). */
     static final int HEIRS = 2;
 
-    /**
-     * After {@link Cluster#RECEIPTS}: a member says whether it can be an heir, and stays one when it begins another epoch without having
-     * been lost.
-     */
-    static final int WILLING = 4;
-
     /** Of this release. */
-    static final int OWN = WILLING;
+    static final int OWN = Cluster.LASTING_HEIRS;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Heirs;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
@@ -109,7 +110,7 @@ public final class StateHeirs implements Heirs {
     private boolean isWilling(NodeId node) {
         SortedRows rows = state.tables().table(StateBudget.TABLE);
         return state.epochs().up(node)
-                && (Levels.of(rows.get(Levels.key(node))) < Levels.WILLING
+                && (Levels.of(rows.get(Levels.key(node))) < Cluster.LASTING_HEIRS
                         || present(node).equals(read(rows.get(willingKey(node)))));
     }
 

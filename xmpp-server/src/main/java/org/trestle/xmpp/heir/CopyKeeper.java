@@ -32,6 +32,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     /** How long an answer is kept for who asks late. */
     private static final Duration ASKED = Duration.ofSeconds(30);
 
+    private static final String AT = " at ";
     private static final Duration ROUND = Duration.ofMinutes(1);
 
     private final Cluster cluster;
@@ -46,6 +47,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
 
     private final Map<String, CompletableFuture<byte[]>> given = new ConcurrentHashMap<>();
     private volatile boolean over;
+    private volatile boolean hasServed;
 
     /** {@code limits}: of what waits for a client. */
     CopyKeeper(Cluster cluster, Endpoints endpoints, Switchboard switchboard, Timers timers, ManagementLimits limits) {
@@ -111,27 +113,37 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         return binding != null && binding.session().equals(session) ? binding : null;
     }
 
-    /** What is known of a session that moves away from here: for the one node that it moves to, once. */
-    CompletionStage<byte[]> given(String session) {
-        CompletableFuture<byte[]> answer = answer(session);
-        return answer.whenComplete((bytes, failed) -> given.remove(session, answer));
+    /** Until then the log has brought old entries only, of sessions whose copies went with the process before. */
+    void serves() {
+        hasServed = true;
+    }
+
+    /** What both nodes call the move of a session that the log brings now; earlier releases know it by the session alone. */
+    String move(String session) {
+        return cluster.level() >= Cluster.LASTING_HEIRS ? session + AT + directory.position() : session;
+    }
+
+    /** What is known of a session that moves away from here; only once where the next move would have the same name. */
+    CompletionStage<byte[]> given(String move) {
+        CompletableFuture<byte[]> answer = answer(move);
+        return move.contains(AT) ? answer : answer.whenComplete((bytes, failed) -> given.remove(move, answer));
     }
 
     /** It may be asked for before this node has heard that the session moves, or after. */
-    private CompletableFuture<byte[]> answer(String session) {
-        return given.computeIfAbsent(session, asked -> {
+    private CompletableFuture<byte[]> answer(String move) {
+        return given.computeIfAbsent(move, asked -> {
             CompletableFuture<byte[]> answer = new CompletableFuture<>();
-            timers.after(ASKED, () -> given.remove(session, answer));
+            timers.after(ASKED, () -> given.remove(move, answer));
             return answer;
         });
     }
 
-    private void give(String session, SessionCopy copy) {
+    private void give(String move, SessionCopy copy) {
         ByteBuf out = Unpooled.buffer(512);
         synchronized (copy) {
             copy.write(out);
         }
-        answer(session).complete(ByteBufUtil.getBytes(out));
+        answer(move).complete(ByteBufUtil.getBytes(out));
     }
 
     private static IllegalStateException notKnown() {
@@ -149,9 +161,10 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     @Override
     public void moved(Binding before, Binding after) {
         String session = before.session();
-        if (!before.node().equals(cluster.self())) {
+        if (!hasServed || !before.node().equals(cluster.self())) {
             return;
         }
+        String move = move(session);
         NodeId source = sources.get(session);
         if (before.waiting() && source != null) {
             SessionCopy known = copies.get(session);
@@ -163,19 +176,19 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
             cluster.bus().whenSilent(source, () -> {
                 SessionCopy all = copies.remove(session);
                 if (all != null) {
-                    give(session, all);
+                    give(move, all);
                 } else {
-                    answer(session).completeExceptionally(notKnown());
+                    answer(move).completeExceptionally(notKnown());
                 }
             });
         } else if (!before.waiting() && endpoints.get(session) instanceof ClientSession here) {
             endpoints.inLogOrder(here, () -> {
                 SessionCopy copy = here.copy(false);
                 here.giveAway();
-                give(session, copy);
+                give(move, copy);
             });
         } else {
-            answer(session).completeExceptionally(notKnown());
+            answer(move).completeExceptionally(notKnown());
         }
     }
 

@@ -33,6 +33,7 @@ import org.trestle.xmpp.session.Switchboard;
 public final class HeirLink implements Copies, AutoCloseable {
     private static final String COPY = "session-copy";
     private static final String HAS = "session-has";
+    private static final int ATTEMPTS = 4;
     private static final Duration AGAIN = Duration.ofSeconds(1);
 
     /** Members that have nothing else to say ask each other more often than that. */
@@ -64,14 +65,14 @@ public final class HeirLink implements Copies, AutoCloseable {
                 cluster.heirs().follow(this::follow),
                 cluster.onServing(this::serving),
                 keeper::close);
-        cluster.questions().answer(COPY, session -> keeper.given(text(session)));
+        cluster.questions().answer(COPY, move -> keeper.given(text(move)));
         cluster.questions().answer(HAS, session -> {
             if (!cluster.mayAct()) {
                 // What others have sent to this session has not arrived: they get it back when the cluster says that it
                 // waits.
                 return CompletableFuture.failedFuture(new IllegalStateException("this node hands nothing over now"));
             }
-            boolean has = endpoints.get(text(session)) != null;
+            boolean has = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
             return CompletableFuture.completedFuture(new byte[] {(byte) (has ? 1 : 0)});
         });
     }
@@ -103,6 +104,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     /** The sessions of a node that was fenced go on elsewhere, with what the heir had heard until then. */
     private void serving(boolean now) {
         if (now) {
+            keeper.serves();
             offer();
             Heir known = heir;
             if (known != null) {
@@ -260,8 +262,15 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     @Override
     public CompletionStage<SessionCopy> fetch(NodeId node, String session) {
-        CompletionStage<byte[]> answer = node.equals(cluster.self()) ? keeper.given(session) : ask(node, COPY, session);
+        String move = keeper.move(session);
+        CompletionStage<byte[]> answer = node.equals(cluster.self()) ? keeper.given(move) : copy(node, move, ATTEMPTS);
         return answer.thenApply(bytes -> SessionCopy.read(Unpooled.wrappedBuffer(bytes)));
+    }
+
+    /** Nobody else has it now: a link that is stuck is replaced before the next attempt. */
+    private CompletionStage<byte[]> copy(NodeId node, String move, int attempts) {
+        CompletionStage<byte[]> answer = ask(node, COPY, move);
+        return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> copy(node, move, attempts - 1));
     }
 
     @Override

@@ -38,7 +38,7 @@ public interface Copies {
     /** Runs {@code task} on the endpoint's loop when nothing that was taken over here until now is lost with this node. */
     void whenSafe(Endpoint endpoint, Runnable task);
 
-    /** What the node that had, or kept, a session until it moved here knows of it. */
+    /** What the node that had, or kept, a session until it moved here knows of it. While the log brings that move. */
     CompletionStage<SessionCopy> fetch(NodeId node, String session);
 
     /** Whether the node has the session; fails when it does not answer. */

@@ -33,6 +33,7 @@ final class Returning implements Directory.Listener {
     private static final Duration PATIENCE = Duration.ofSeconds(8);
 
     private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration ASK = Duration.ofMillis(250);
 
     /** A session that is about to be here. */
     private record Coming(ClientSession session, CompletableFuture<SessionCopy> copy) {}
@@ -147,18 +148,23 @@ final class Returning implements Directory.Listener {
     /** Whether the session can be taken: its node was lost, or is there and will hand it over. Until one of both is known it waits. */
     private CompletionStage<Boolean> isLeft(Binding known, long end) {
         CompletableFuture<Boolean> left = new CompletableFuture<>();
-        if (known.waiting()) {
-            left.complete(true);
-        } else {
-            // A node that has it no longer may have left it to its heir a moment ago: the directory will tell.
-            copies.has(known.node(), known.session()).thenAccept(has -> {
-                if (has) {
+        lookWhetherLost(known, end, left);
+        askItsNode(known, left);
+        return left;
+    }
+
+    /** One that does not have it may be about to get it, or have left it to its heir a moment ago, which the directory will tell. */
+    private void askItsNode(Binding known, CompletableFuture<Boolean> left) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        if (now != null && !left.isDone()) {
+            copies.has(now.node(), known.session()).whenComplete((has, failed) -> {
+                if (Boolean.TRUE.equals(has)) {
                     left.complete(true);
+                } else {
+                    timers.after(ASK, () -> askItsNode(known, left));
                 }
             });
-            lookWhetherLost(known, end, left);
         }
-        return left;
     }
 
     private void lookWhetherLost(Binding known, long end, CompletableFuture<Boolean> left) {

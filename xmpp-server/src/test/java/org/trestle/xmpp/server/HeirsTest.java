@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -600,5 +601,46 @@ final class HeirsTest {
         alice.expectMessage("1");
         loses(0);
         resumed(alice, 2, id, 0, 0).expectMessage("1");
+    }
+
+    @Test
+    void anAnswerThatIsLostOnItsWayIsAskedForAgain() throws Exception {
+        String id = enabled(alice);
+        bob.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        AtomicBoolean lost = new AtomicBoolean();
+        cluster.node(0)
+                .answers
+                .compute(
+                        "session-copy",
+                        (subject, how) -> question -> how.apply(question).thenApply(copy -> {
+                            if (!lost.getAndSet(true)) {
+                                throw new IllegalStateException("lost on purpose");
+                            }
+                            return copy;
+                        }));
+        resumed(alice, 2, id, 0, 0).expectMessage("1");
+        assertTrue(lost.get());
+    }
+
+    @Test
+    void whatIsOnItsWayIntoTheLogIsNotSentAgainToTheSameNode() throws Exception {
+        enter(bob);
+        enter(alice);
+        cluster.log().lag(cluster.node(2).id, true); // a new role waits for this log
+        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
+        cluster.settle();
+        String bobs = enabled(bob);
+        Element role = Element.of("query", "http://jabber.org/protocol/muc#admin")
+                .child(Element.of("item", "http://jabber.org/protocol/muc#admin")
+                        .attribute("nick", "alice")
+                        .attribute("role", "moderator")
+                        .build())
+                .build();
+        bob.send(Iq.of(Iq.Type.SET, null, Jid.of(ROOM), "role", role));
+        cluster.settle();
+        assertEquals(0, bob.handled());
+        bob.breaks();
+        resumed(bob, 1, bobs, 0, 1);
     }
 }

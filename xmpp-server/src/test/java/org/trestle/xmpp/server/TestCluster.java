@@ -204,7 +204,7 @@ final class TestCluster implements AutoCloseable {
         final StateDirectory directory;
         final StateHeirs heirs;
         private final ClusterState state;
-        private final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
+        final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
         final Accounts accounts;
         final ServerCore core;
