@@ -6,26 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
 
-import io.netty.channel.EventLoop;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.heir.HeirLink;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -34,54 +25,7 @@ import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
 /** Sessions whose node dies, and which go on with another one. */
-final class HeirsTest {
-    /** Nobody is asked whether he lives. */
-    private static final SessionLimits QUIET = new SessionLimits(
-            50,
-            1_000,
-            1_000_000,
-            1_000,
-            Duration.ofMillis(250),
-            Duration.ofSeconds(60),
-            Duration.ofHours(1),
-            Duration.ofHours(1));
-
-    private TestCluster cluster;
-    private Peer alice;
-    private Peer bob;
-
-    @BeforeEach
-    void start() throws Exception {
-        cluster = new TestCluster(3, QUIET).withHeirs();
-        alice = cluster.node(0).client("alice", "a");
-        bob = cluster.node(1).client("bob", "b");
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        cluster.close();
-    }
-
-    private static String enabled(Peer peer) throws Exception {
-        String id = peer.enable(true, 0);
-        assertNotNull(id);
-        return id;
-    }
-
-    private void loses(int node) throws Exception {
-        cluster.settle();
-        cluster.kill(cluster.node(node));
-        cluster.declareLost(cluster.node(node));
-    }
-
-    private Peer resumed(Peer old, int node, String id, int count, int handled) throws Exception {
-        Peer fresh = new Peer(cluster.loop(), BareJid.of(old.jid.bare().toString()));
-        ResumeResult.Resumed resumed =
-                assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(node), fresh, id, count));
-        assertEquals(handled, resumed.handled());
-        return fresh;
-    }
-
+final class HeirsTest extends ThreeHeirs {
     @Test
     void aSessionGoesOnWithAnyNode() throws Exception {
         bob.available(0);
@@ -201,98 +145,6 @@ final class HeirsTest {
         bob.expectNothing();
     }
 
-    private void enter(Peer peer) throws Exception {
-        RoomPeople.enter(peer, peer.jid.local());
-        cluster.settle();
-        while (!(peer.expect() instanceof Message)) {
-            // who is there; the subject comes last
-        }
-        if (peer == bob) { // it is his
-            RoomPeople.configure(bob);
-        }
-    }
-
-    /** Her node is cut off, and still brings her what others there say: that she has more than is known does not count for the room. */
-    @Test
-    void whatIsSaidInARoomMeanwhileIsReadOnceSheIsBack() throws Exception {
-        Peer carol = cluster.node(0).client("carol", "c");
-        enter(bob);
-        enter(alice);
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        String id = enabled(alice);
-        carol.chat(alice.jid, "1");
-        alice.expectMessage("1");
-        cluster.settle();
-        cluster.node(0).swallows = frame -> true;
-        cluster.cutOff(cluster.node(0));
-        carol.chat(alice.jid, "2");
-        alice.expectMessage("2");
-        bob.message(Message.Type.GROUPCHAT, ROOM, "3");
-        bob.expectMessage("3");
-        alice.expectNothing();
-        cluster.declareLost(cluster.node(0));
-        Peer again = resumed(alice, 2, id, 2, 0);
-        again.expectMessage("3");
-        bob.message(Message.Type.GROUPCHAT, ROOM, "4");
-        again.expectMessage("4");
-    }
-
-    @Test
-    void equalMessagesWithOneIdAreAllHeardAfterAResumption() throws Exception {
-        enter(bob);
-        enter(alice);
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        String id = enabled(alice);
-        loses(0);
-        Peer again = resumed(alice, 2, id, 0, 0);
-        for (int i = 0; i < 3; i++) {
-            again.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, "same", null, Peer.body("yes")));
-            bob.expectMessage("yes");
-        }
-    }
-
-    @Test
-    void aMessageWithoutIdThatIsSentAgainIsHeardOnce() throws Exception {
-        enter(bob);
-        enter(alice);
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        String id = enabled(alice);
-        cluster.settle();
-        cluster.node(0).swallows = frame -> true;
-        Message first = new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, Peer.body("1"));
-        alice.send(first);
-        bob.expectMessage("1");
-        loses(0);
-        resumed(alice, 2, id, 0, 0).send(first).message(Message.Type.GROUPCHAT, ROOM, "2");
-        bob.expectMessage("2");
-    }
-
-    /** What she said is on its way into the log when her node is lost, and comes there after what she says again elsewhere. */
-    @Test
-    void whatTheLogHasTwiceIsHeardOnce() throws Exception {
-        enter(bob);
-        enter(alice);
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        String id = enabled(alice);
-        loses(0);
-        Peer again = resumed(alice, 2, id, 0, 0);
-        again.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, "1", null, Peer.body("1")));
-        bob.expectMessage("1");
-        Row late = cluster.node(1).tables.rows("room-events").stream()
-                .max(Comparator.comparingLong(Row::version))
-                .orElseThrow();
-        Change change =
-                Change.of().put(late.table(), late.key() + "2", late.value()).build();
-        cluster.node(1).tables.commit(change).toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
-        bob.expectNothing();
-        again.message(Message.Type.GROUPCHAT, ROOM, "2");
-        bob.expectMessage("2");
-        bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/bob"), RoomPeople.x()));
-        assertEquals(
-                List.of("1", "2"),
-                RoomScene.words(RoomScene.upTo(bob, each -> each.content().mentions("<subject"))));
-    }
-
     /** What was sent to her there is not lost with it, and comes before what is sent to her here. */
     @Test
     void aNodeWithoutItsClusterHandsNothingOver() throws Exception {
@@ -340,27 +192,6 @@ final class HeirsTest {
         cluster.node(1).jammed(false);
         bob.chat(alice.jid, "1");
         again.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS).expectMessage("1");
-    }
-
-    /** Her node was cut off, and said to her what her heir never heard of; then it reads in the log what others have said. */
-    @Test
-    void whatALonelyNodeSaidIsNotTakenForWhatTheLogSays() throws Exception {
-        enter(bob);
-        enter(alice);
-        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        Peer carol = cluster.node(0).client("carol", "c");
-        String id = enabled(alice);
-        cluster.settle();
-        cluster.node(0).swallows = frame -> true;
-        carol.chat(alice.jid, "1");
-        alice.expectMessage("1");
-        cluster.node(0).serve(false);
-        cluster.settle();
-        cluster.node(0).swallows = frame -> false;
-        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
-        bob.expectMessage("2");
-        loses(0);
-        resumed(alice, 2, id, 1, 0).expectMessage("2");
     }
 
     /** The heir knows of it, and whom it was for does not. */
@@ -558,26 +389,6 @@ final class HeirsTest {
         again.expectNothing();
     }
 
-    /** In a crowd messages wait for others on their way to the readers: the session must not overtake them. */
-    @Test
-    void whatACrowdHasNotBeenToldYetMovesWithTheSession() throws Exception {
-        EventLoop loop = cluster.loop();
-        Peer carol = Peer.bind(cluster.node(0), loop, BareJid.of("carol@trestle.test"), "c");
-        enter(bob);
-        for (int i = 0; i < 8; i++) {
-            enter(Peer.bind(cluster.node(0), loop, BareJid.of("u" + i + "@trestle.test"), "r"));
-        }
-        enter(carol);
-        String id = enabled(carol);
-        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
-        carol.expectMessage("1");
-        cluster.settle();
-        bob.drained();
-        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
-        bob.expectMessage("2");
-        resumed(carol, 2, id, 1, 0).expectMessage("2");
-    }
-
     /** So does a node that starts, and reads the log again: it has no copy, and is not to end what has gone on without it. */
     @Test
     void aNodeThatDoesNotServeEndsNoSessionOfWhichItReads() throws Exception {
@@ -621,26 +432,5 @@ final class HeirsTest {
                         }));
         resumed(alice, 2, id, 0, 0).expectMessage("1");
         assertTrue(lost.get());
-    }
-
-    @Test
-    void whatIsOnItsWayIntoTheLogIsNotSentAgainToTheSameNode() throws Exception {
-        enter(bob);
-        enter(alice);
-        cluster.log().lag(cluster.node(2).id, true); // a new role waits for this log
-        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
-        cluster.settle();
-        String bobs = enabled(bob);
-        Element role = Element.of("query", "http://jabber.org/protocol/muc#admin")
-                .child(Element.of("item", "http://jabber.org/protocol/muc#admin")
-                        .attribute("nick", "alice")
-                        .attribute("role", "moderator")
-                        .build())
-                .build();
-        bob.send(Iq.of(Iq.Type.SET, null, Jid.of(ROOM), "role", role));
-        cluster.settle();
-        assertEquals(0, bob.handled());
-        bob.breaks();
-        resumed(bob, 1, bobs, 0, 1);
     }
 }

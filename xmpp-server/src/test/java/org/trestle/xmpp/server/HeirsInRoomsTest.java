@@ -1,0 +1,176 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.RoomPeople.ROOM;
+
+import io.netty.channel.EventLoop;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.xml.Element;
+
+/** What people in a room hear when their sessions go on with another node. */
+final class HeirsInRoomsTest extends ThreeHeirs {
+
+    private void enter(Peer peer) throws Exception {
+        RoomPeople.enter(peer, peer.jid.local());
+        cluster.settle();
+        while (!(peer.expect() instanceof Message)) {
+            // who is there; the subject comes last
+        }
+        if (peer == bob) { // it is his
+            RoomPeople.configure(bob);
+        }
+    }
+
+    /** Her node is cut off, and still brings her what others there say: that she has more than is known does not count for the room. */
+    @Test
+    void whatIsSaidInARoomMeanwhileIsReadOnceSheIsBack() throws Exception {
+        Peer carol = cluster.node(0).client("carol", "c");
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        carol.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        cluster.settle();
+        cluster.node(0).swallows = frame -> true;
+        cluster.cutOff(cluster.node(0));
+        carol.chat(alice.jid, "2");
+        alice.expectMessage("2");
+        bob.message(Message.Type.GROUPCHAT, ROOM, "3");
+        bob.expectMessage("3");
+        alice.expectNothing();
+        cluster.declareLost(cluster.node(0));
+        Peer again = resumed(alice, 2, id, 2, 0);
+        again.expectMessage("3");
+        bob.message(Message.Type.GROUPCHAT, ROOM, "4");
+        again.expectMessage("4");
+    }
+
+    @Test
+    void equalMessagesWithOneIdAreAllHeardAfterAResumption() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        loses(0);
+        Peer again = resumed(alice, 2, id, 0, 0);
+        for (int i = 0; i < 3; i++) {
+            again.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, "same", null, Peer.body("yes")));
+            bob.expectMessage("yes");
+        }
+    }
+
+    @Test
+    void aMessageWithoutIdThatIsSentAgainIsHeardOnce() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).swallows = frame -> true;
+        Message first = new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, Peer.body("1"));
+        alice.send(first);
+        bob.expectMessage("1");
+        loses(0);
+        resumed(alice, 2, id, 0, 0).send(first).message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+    }
+
+    /** What she said is on its way into the log when her node is lost, and comes there after what she says again elsewhere. */
+    @Test
+    void whatTheLogHasTwiceIsHeardOnce() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        loses(0);
+        Peer again = resumed(alice, 2, id, 0, 0);
+        again.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, "1", null, Peer.body("1")));
+        bob.expectMessage("1");
+        Row late = cluster.node(1).tables.rows("room-events").stream()
+                .max(Comparator.comparingLong(Row::version))
+                .orElseThrow();
+        Change change =
+                Change.of().put(late.table(), late.key() + "2", late.value()).build();
+        cluster.node(1).tables.commit(change).toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        bob.expectNothing();
+        again.message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+        bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/bob"), RoomPeople.x()));
+        assertEquals(
+                List.of("1", "2"),
+                RoomScene.words(RoomScene.upTo(bob, each -> each.content().mentions("<subject"))));
+    }
+
+    /** Her node was cut off, and said to her what her heir never heard of; then it reads in the log what others have said. */
+    @Test
+    void whatALonelyNodeSaidIsNotTakenForWhatTheLogSays() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        Peer carol = cluster.node(0).client("carol", "c");
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).swallows = frame -> true;
+        carol.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        cluster.node(0).serve(false);
+        cluster.settle();
+        cluster.node(0).swallows = frame -> false;
+        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+        loses(0);
+        resumed(alice, 2, id, 1, 0).expectMessage("2");
+    }
+
+    /** In a crowd messages wait for others on their way to the readers: the session must not overtake them. */
+    @Test
+    void whatACrowdHasNotBeenToldYetMovesWithTheSession() throws Exception {
+        EventLoop loop = cluster.loop();
+        Peer carol = Peer.bind(cluster.node(0), loop, BareJid.of("carol@trestle.test"), "c");
+        enter(bob);
+        for (int i = 0; i < 8; i++) {
+            enter(Peer.bind(cluster.node(0), loop, BareJid.of("u" + i + "@trestle.test"), "r"));
+        }
+        enter(carol);
+        String id = enabled(carol);
+        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
+        carol.expectMessage("1");
+        cluster.settle();
+        bob.drained();
+        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
+        bob.expectMessage("2");
+        resumed(carol, 2, id, 1, 0).expectMessage("2");
+    }
+
+    @Test
+    void whatIsOnItsWayIntoTheLogIsNotSentAgainToTheSameNode() throws Exception {
+        enter(bob);
+        enter(alice);
+        cluster.log().lag(cluster.node(2).id, true); // a new role waits for this log
+        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
+        cluster.settle();
+        String bobs = enabled(bob);
+        Element role = Element.of("query", "http://jabber.org/protocol/muc#admin")
+                .child(Element.of("item", "http://jabber.org/protocol/muc#admin")
+                        .attribute("nick", "alice")
+                        .attribute("role", "moderator")
+                        .build())
+                .build();
+        bob.send(Iq.of(Iq.Type.SET, null, Jid.of(ROOM), "role", role));
+        cluster.settle();
+        assertEquals(0, bob.handled());
+        bob.breaks();
+        resumed(bob, 1, bobs, 0, 1);
+    }
+}
