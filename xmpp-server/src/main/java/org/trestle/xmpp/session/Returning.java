@@ -9,6 +9,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
@@ -18,6 +20,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
@@ -25,6 +28,8 @@ import org.trestle.xmpp.stream.XmppStream;
  * their node was lost. One entry of the log moves a session; then the node that knew it last says what it knows.
  */
 final class Returning implements Directory.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(Returning.class);
+
     /** Between the identity of a session and the name of who has no account, who has another name the next time. */
     private static final char OF = '/';
     /** How long others keep what is for a session that waits for its client; afterwards its heir does. */
@@ -103,38 +108,65 @@ final class Returning implements Directory.Listener {
      * @param acknowledged how many stanzas the client has
      */
     CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, @Nullable Integer acknowledged) {
+        return take(
+                stream,
+                known,
+                acknowledged,
+                () -> isLeft(known, timers.nanos() + PATIENCE.toNanos())
+                        .thenCompose(left -> left
+                                ? cluster.directory().move(known.account(), known.resource(), known.session())
+                                : CompletableFuture.completedFuture(Optional.empty())));
+    }
+
+    private CompletionStage<ResumeResult> take(
+            XmppStream stream,
+            Binding known,
+            @Nullable Integer acknowledged,
+            Supplier<CompletionStage<Optional<Binding>>> move) {
         ClientSession session = new ClientSession(known.session(), jid(known), stream, sessions);
         session.awaitCopy();
         Coming now = new Coming(session, new CompletableFuture<>());
         if (coming.putIfAbsent(session.id(), now) != null) {
-            return CompletableFuture.completedFuture(none());
+            return CompletableFuture.completedFuture(notNow());
         }
         endpoints.expect(session.id(), true);
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
-        isLeft(known, timers.nanos() + PATIENCE.toNanos())
-                .thenCompose(left -> left
-                        ? cluster.directory().move(known.account(), known.resource(), known.session())
-                        : CompletableFuture.completedFuture(Optional.<Binding>empty()))
+        move.get()
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.copy.thenApply(copy -> (Runnable) () -> session.restore(copy, moved.get(), acknowledged)))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     coming.remove(session.id());
                     endpoints.expect(session.id(), false);
-                    if (restore != null) {
-                        restore.run();
-                        sessions.context().meters().resumed();
-                        result.complete(new ResumeResult.Resumed(
-                                session, session.management().handled()));
-                    } else {
-                        if (endpoints.get(session.id()) == session) {
-                            session.closed();
-                        }
-                        sessions.context().meters().notResumed();
-                        result.complete(none());
-                    }
+                    result.complete(restore == null ? failed(session, failed) : restored(session, restore));
                 }));
         return result;
+    }
+
+    private ResumeResult restored(ClientSession session, Runnable restore) {
+        restore.run();
+        sessions.context().meters().resumed();
+        return new ResumeResult.Resumed(session, session.management().handled());
+    }
+
+    private ResumeResult failed(ClientSession session, @Nullable Throwable why) {
+        sessions.context().meters().notResumed();
+        if (endpoints.get(session.id()) != session) {
+            return why == null ? none() : notNow();
+        }
+        LOG.info(
+                "session={} ends: the node that knew it has not handed it over: {}",
+                session.address().bareJid(),
+                String.valueOf(why));
+        session.closed();
+        return none();
+    }
+
+    /** A client that is told that there is no such session gives it up, although another node may go on with it. */
+    static ResumeResult notNow() {
+        return new ResumeResult.Broken(StreamError.of(
+                StreamError.Condition.SYSTEM_SHUTDOWN,
+                "this node cannot take the session over now; resume it with another one"));
     }
 
     private static FullJid jid(Binding binding) {
@@ -233,7 +265,14 @@ final class Returning implements Directory.Listener {
 
     @Override
     public void moved(Binding before, Binding after) {
-        Coming now = after.node().equals(cluster.self()) ? coming.get(after.session()) : null;
+        if (!after.node().equals(cluster.self())) {
+            return;
+        }
+        if (!isComing(after.session()) && cluster.serving() && cluster.bus().loop() instanceof EventLoop loop) {
+            // The log has answered too late for its client, who will ask again.
+            take(new NoStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
+        }
+        Coming now = coming.get(after.session());
         if (now != null) {
             sessions.begun(now.session);
             sessions.context().switchboard().arrived(after);

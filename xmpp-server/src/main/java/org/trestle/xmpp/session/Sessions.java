@@ -198,11 +198,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
                 && isOf(session.address().bareJid(), account)) {
             return stream.moveTo(session.loop()).thenApply(there -> session.resume(stream, handled));
         }
-        Binding elsewhere = accepting() ? returning.find(account, name) : null;
+        Binding elsewhere = returning.find(account, name);
         if (elsewhere != null
                 && isOf(BareJid.of(elsewhere.account()), account)
                 && (elsewhere.waiting() || !elsewhere.node().equals(cluster.self()))) {
-            return returning.resume(stream, elsewhere, handled);
+            return accepting()
+                    ? returning.resume(stream, elsewhere, handled)
+                    : CompletableFuture.completedFuture(Returning.notNow());
         }
         context.meters().notResumed();
         return CompletableFuture.completedFuture(

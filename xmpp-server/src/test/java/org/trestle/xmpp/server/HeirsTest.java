@@ -433,4 +433,24 @@ final class HeirsTest extends ThreeHeirs {
         resumed(alice, 2, id, 0, 0).expectMessage("1");
         assertTrue(lost.get());
     }
+
+    @Test
+    void aNodeThatCannotTakeItOverNowDoesNotSayThatItIsGone() throws Exception {
+        String id = enabled(alice);
+        bob.chat(alice.jid, "1");
+        alice.expectMessage("1");
+        loses(0);
+        TestCluster.Node lonely = cluster.node(2);
+        cluster.log().cut(lonely.id, true);
+        for (boolean serving : List.of(false, true)) {
+            lonely.serving = serving;
+            Peer fresh = new Peer(cluster.loop(), BareJid.of("alice@trestle.test"));
+            assertInstanceOf(ResumeResult.Broken.class, alice.resume(lonely, fresh, id, 0));
+        }
+
+        cluster.log().cut(lonely.id, false);
+        lonely.directory.move("alice@trestle.test", "a", id); // it comes into the log after all
+        cluster.settle();
+        resumed(alice, 1, id, 0, 0).expectMessage("1");
+    }
 }
