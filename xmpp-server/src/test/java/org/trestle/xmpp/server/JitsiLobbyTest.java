@@ -354,4 +354,16 @@ final class JitsiLobbyTest {
                     RoomScene.archive(bob, each.toString(), "").get(0));
         }
     }
+
+    /** Clients draw a new name for the lobby, which looks like one that belongs to somebody. */
+    @Test
+    void peopleHaveOtherNamesInTheLobby() throws Exception {
+        sets(field("membersonly", "true"));
+        enter(alice, LOBBY, "0000000a");
+        until(alice, LOBBY + "/0000000a");
+        enter(bob, LOBBY, "0000000b", named("Bob"));
+        until(alice, LOBBY + "/0000000b");
+        invites(bob);
+        assertEquals(LOBBY + "/0000000b", notice(alice).get("value"));
+    }
 }

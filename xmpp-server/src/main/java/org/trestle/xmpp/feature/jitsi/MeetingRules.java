@@ -8,7 +8,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -32,8 +31,6 @@ final class MeetingRules implements RoomRules {
     static final String BEGUN = Rooms.BELONGINGS + "begun";
 
     private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
-    /** What clients take from the beginning of the name that somebody without an account has. */
-    private static final Pattern BEGINNING = Pattern.compile("[0-9a-f]{8}");
 
     private final Setup setup;
     private final Tables tables;
@@ -74,18 +71,7 @@ final class MeetingRules implements RoomRules {
         if (!setup.isHelper(who) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(Condition.NOT_ALLOWED, "a name in a meeting has letters, digits and _ only");
         }
-        if (isOfSomebodyElse(nick, who.local())) {
-            return StanzaError.of(Condition.CONFLICT, "this name is of somebody else");
-        }
         return first(each -> each.naming(room, nick, who));
-    }
-
-    /** Also while that one moves to a breakout room, and is in none. */
-    private static boolean isOfSomebodyElse(String nick, @Nullable String local) {
-        return local != null
-                && AnonymousNames.isLike(local)
-                && BEGINNING.matcher(nick).matches()
-                && !local.startsWith(nick);
     }
 
     private interface Question<T> {

@@ -1,6 +1,8 @@
 package org.trestle.xmpp.feature.jitsi.breakout;
 
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.Setup;
 import org.trestle.xmpp.feature.muc.RoomRules;
@@ -14,6 +16,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * somebody is in one of these, also without its focus for a moment.
  */
 record FamilyRules(Breakout breakout) implements RoomRules {
+    /** What clients take from the beginning of the name that somebody without an account has. */
+    private static final Pattern BEGINNING = Pattern.compile("[0-9a-f]{8}");
 
     @Override
     public boolean isAwaited(BareJid room) {
@@ -31,10 +35,21 @@ record FamilyRules(Breakout breakout) implements RoomRules {
         if (main == null || nick.equals(Jitsi.FOCUS_NICK)) {
             return null;
         }
+        if (isOfSomebodyElse(nick, who.local())) {
+            return StanzaError.of(Condition.CONFLICT, "this name is of somebody else");
+        }
         boolean taken = breakout.family(main).with(main).stream()
                 .filter(each -> !each.equals(room))
                 .flatMap(each -> breakout.meetings().rooms().in(each).stream())
                 .anyMatch(each -> each.nick().equals(nick) && !each.jid().bare().equals(who.bare()));
         return taken ? StanzaError.of(Condition.CONFLICT, "somebody in this meeting has this name already") : null;
+    }
+
+    /** Also while that one moves to a breakout room, and is in none. */
+    private static boolean isOfSomebodyElse(String nick, @Nullable String local) {
+        return local != null
+                && AnonymousNames.isLike(local)
+                && BEGINNING.matcher(nick).matches()
+                && !local.startsWith(nick);
     }
 }
