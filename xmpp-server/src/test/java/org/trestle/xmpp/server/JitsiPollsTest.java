@@ -10,10 +10,12 @@ import static org.trestle.xmpp.server.Conference.until;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -140,5 +142,15 @@ final class JitsiPollsTest {
 
     private static long time(Map<?, ?> users, Peer who) {
         return ((Number) ((Map<?, ?>) users.get(nick(who))).get("totalDominantSpeakerTime")).longValue();
+    }
+
+    @Test
+    void whatLooksLikeAnEntityIsReadAsItWasTyped() throws Exception {
+        tell(alice, "polls", says(ASKED.replace("tea?", "what is &quot;?")));
+        Element told = bob.expect().content().elements().get(0);
+        String asClientsDo = told.text().replace("&quot;", "\"");
+        assertEquals(
+                "what is &quot;?",
+                Objects.requireNonNull(Json.read(asClientsDo)).get("question"));
     }
 }

@@ -29,20 +29,22 @@ public final class Json {
 
     /** The element {@code json-message} with this object in it. */
     public static Element message(Members members) {
-        return Element.of("json-message", Jitsi.NAMESPACE).text(object(members)).build();
+        return carrier(object(members)).build();
     }
 
     /** The same with the room that it is about, which the focus wants to read outside of it. */
     public static Element message(BareJid room, Members members) {
-        return Element.of("json-message", Jitsi.NAMESPACE)
-                .attribute("room", room.toString())
-                .text(object(members))
-                .build();
+        return carrier(object(members)).attribute("room", room.toString()).build();
     }
 
     /** The same with an object that there is. */
     public static Element message(Map<String, @Nullable Object> object) {
-        return Element.of("json-message", Jitsi.NAMESPACE).text(text(object)).build();
+        return carrier(text(object)).build();
+    }
+
+    /** Clients resolve entities once more before they parse: one for a quotation mark would end the string that it stands in. */
+    private static Element.Builder carrier(String json) {
+        return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));
     }
 
     /** One object. */
