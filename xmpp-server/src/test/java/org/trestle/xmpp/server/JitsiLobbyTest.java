@@ -121,6 +121,28 @@ final class JitsiLobbyTest {
         alice.send(Message.of(Message.Type.NORMAL, null, ROOM, x.build()));
     }
 
+    /** A new one, which the focus has opened. */
+    private BareJid breakoutRoom() throws Exception {
+        Conference.tell(
+                alice,
+                "breakout",
+                Element.of("breakout_rooms", Namespaces.CLIENT)
+                        .attribute("type", "features/breakout-rooms/add")
+                        .attribute("subject", "Two")
+                        .build());
+        meet.cluster.settle();
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        BareJid room = ((Map<?, ?>) json(alice, "breakout").get("rooms"))
+                .values().stream()
+                        .map(each -> BareJid.of(String.valueOf(((Map<?, ?>) each).get("jid"))))
+                        .filter(each -> !each.equals(ROOM))
+                        .findFirst()
+                        .orElseThrow();
+        enter(meet.focus, room, "focus");
+        until(meet.focus, room + "/focus");
+        return room;
+    }
+
     /** What the meeting is told by alice. */
     private Map<String, Object> notice(Peer who) throws Exception {
         for (Stanza next = who.expect(); ; next = who.expect()) {
@@ -186,23 +208,7 @@ final class JitsiLobbyTest {
     @Test
     void aModeratorLetsPeopleInFromABreakoutRoom() throws Exception {
         sets(field("membersonly", "true"));
-        Conference.tell(
-                alice,
-                "breakout",
-                Element.of("breakout_rooms", Namespaces.CLIENT)
-                        .attribute("type", "features/breakout-rooms/add")
-                        .attribute("subject", "Two")
-                        .build());
-        meet.cluster.settle();
-        meet.cluster.timers.advance(Duration.ofSeconds(1));
-        BareJid room = ((Map<?, ?>) json(alice, "breakout").get("rooms"))
-                .values().stream()
-                        .map(each -> BareJid.of(String.valueOf(((Map<?, ?>) each).get("jid"))))
-                        .filter(each -> !each.equals(ROOM))
-                        .findFirst()
-                        .orElseThrow();
-        enter(meet.focus, room, "focus");
-        until(meet.focus, room + "/focus");
+        BareJid room = breakoutRoom();
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(ROOM + "/" + nick(alice))));
         until(alice, ROOM + "/" + nick(alice));
         enter(alice, room, nick(alice));
@@ -365,5 +371,16 @@ final class JitsiLobbyTest {
         until(alice, LOBBY + "/0000000b");
         invites(bob);
         assertEquals(LOBBY + "/0000000b", notice(alice).get("value"));
+    }
+
+    @Test
+    void aBreakoutRoomIsNoWayAroundTheLobby() throws Exception {
+        sets(field("membersonly", "true"));
+        BareJid room = breakoutRoom();
+        enter(bob, room, nick(bob)).expectError(Condition.NOT_ALLOWED, room + "/" + nick(bob));
+        invites(bob);
+        assertNotNull(user(bob.expect()).child("invite", MUC + "#user"));
+        enter(bob, room, nick(bob));
+        until(bob, room + "/" + nick(bob));
     }
 }

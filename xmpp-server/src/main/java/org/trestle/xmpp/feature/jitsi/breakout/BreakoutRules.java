@@ -3,6 +3,7 @@ package org.trestle.xmpp.feature.jitsi.breakout;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Setup;
 import org.trestle.xmpp.feature.muc.Affiliation;
 import org.trestle.xmpp.feature.muc.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -19,6 +20,19 @@ record BreakoutRules(Breakout breakout) implements RoomRules {
         return main != null && breakout.family(main).names().containsKey(room)
                 ? null
                 : StanzaError.of(Condition.NOT_ALLOWED, "no meeting has such a breakout room");
+    }
+
+    /** They are behind the lobby of the meeting. Clients that are refused like this go there. */
+    @Override
+    public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
+        BareJid main = breakout.main(room);
+        Setup setup = breakout.meetings().setup(room);
+        boolean waits = main != null
+                && setup != null
+                && !setup.isHelper(who)
+                && breakout.meetings().rooms().isMembersOnly(main)
+                && !affiliation(room, who).atLeast(Affiliation.MEMBER);
+        return waits ? StanzaError.of(Condition.NOT_ALLOWED, "somebody has to let you into the meeting first") : null;
     }
 
     @Override
