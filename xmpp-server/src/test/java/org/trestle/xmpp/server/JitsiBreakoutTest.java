@@ -183,6 +183,7 @@ final class JitsiBreakoutTest {
         until(meet.focus, ROOM + "/focus");
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(35));
+        meet.cluster.settle();
         bob.drained();
         bob.message(org.trestle.xmpp.stanza.Message.Type.GROUPCHAT, room.toString(), "still here");
         bob.expectMessage("still here");
