@@ -34,7 +34,11 @@ final class Conference implements AutoCloseable {
     final Peer focus;
 
     Conference(int nodes) throws Exception {
-        cluster = new TestCluster(nodes);
+        this(new TestCluster(nodes));
+    }
+
+    Conference(TestCluster cluster) throws Exception {
+        this.cluster = cluster;
         setUp(cluster);
         focus = helper(0, "focus");
     }

@@ -1,0 +1,83 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.trestle.xmpp.server.Conference.enter;
+import static org.trestle.xmpp.server.Conference.nick;
+import static org.trestle.xmpp.server.Conference.until;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.xml.Element;
+
+/** A call outlives each node: the first has the focus, the second the bridge, and each one of three people. */
+final class JitsiFailoverTest {
+    private static final int NODES = 3;
+    private static final Jid BREWERY = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);
+
+    /** Somebody in the call, by his address in a room and the id of his session. */
+    private record Party(Peer peer, int node, Jid address, String id) {
+        static Party of(Peer peer, int node, String address) throws Exception {
+            peer.drained();
+            return new Party(peer, node, Jid.of(address), Objects.requireNonNull(peer.enable(true, 0)));
+        }
+
+        Peer without(int lost, TestCluster cluster) throws Exception {
+            if (node != lost) {
+                return peer;
+            }
+            Peer fresh = new Peer(cluster.loop(), (BareJid) peer.jid.bare());
+            assertInstanceOf(ResumeResult.Resumed.class, peer.resume(cluster.node((lost + 1) % NODES), fresh, id, 0));
+            return fresh;
+        }
+    }
+
+    /** All but the focus. */
+    private static List<Party> call(Conference meet) throws Exception {
+        Peer bridge = meet.helper(1, "jvb");
+        until(enter(meet.focus, BREWERY, "focus"), BREWERY + "/focus");
+        until(enter(bridge, BREWERY, "one"), BREWERY + "/one");
+        Peer[] people = {meet.person(0, "standup"), meet.person(1, "standup"), meet.person(2, "standup")};
+        meet.meet("standup", people);
+        List<Party> all = new ArrayList<>(List.of(Party.of(bridge, 1, BREWERY + "/one")));
+        for (int node = 0; node < NODES; node++) {
+            all.add(Party.of(people[node], node, Conference.room("standup") + "/" + nick(people[node])));
+        }
+        return all;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void nobodyLeavesAndTheFocusIsAnsweredByAll(int lost) throws Exception {
+        try (Conference meet = new Conference(new TestCluster(NODES).withHeirs())) {
+            List<Party> others = call(meet);
+            Party before = Party.of(meet.focus, 0, BREWERY + "/focus");
+            meet.cluster.settle();
+            meet.cluster.kill(meet.cluster.node(lost));
+            meet.cluster.declareLost(meet.cluster.node(lost));
+            Peer focus = before.without(lost, meet.cluster);
+            for (Party each : others) {
+                focus.send(Iq.of(
+                        Iq.Type.GET,
+                        null,
+                        each.address(),
+                        "there",
+                        Element.of("ping", "urn:xmpp:ping").build()));
+                Peer back = each.without(lost, meet.cluster);
+                Iq asked = assertInstanceOf(Iq.class, back.expect());
+                back.send(asked.result());
+                Iq answer = assertInstanceOf(Iq.class, focus.expect());
+                assertEquals(Iq.Type.RESULT, answer.type());
+                assertEquals(each.address(), answer.from());
+            }
+            focus.expectNothing();
+        }
+    }
+}
