@@ -101,6 +101,16 @@ final class JitsiRoomsTest {
     }
 
     @Test
+    void allKnowAMessageWithoutAnIdByTheSameOne() throws Exception {
+        meet.meet("standup", alice, bob);
+        Message yes = new Message(Message.Type.GROUPCHAT, ROOM, null, null, null, Peer.body("yes"));
+        String id = alice.send(yes).expectMessage("yes").id();
+        assertNotNull(id);
+        assertEquals(id, bob.expectMessage("yes").id());
+        assertNotEquals(id, alice.send(yes).expectMessage("yes").id());
+    }
+
+    @Test
     void namesAreThoseThatClientsCanWorkWith() throws Exception {
         meet.meet("standup", alice);
         enter(bob, ROOM, "focus").expectError(Condition.CONFLICT, ROOM + "/focus");

@@ -1,9 +1,11 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.form.DataForm;
@@ -159,10 +161,26 @@ final class RoomRequests {
             work.inOrder(
                     message, sender, () -> talk.toOne(book.at(one.bareJid()), message, sender.id(), one.resource()));
         } else if (to instanceof BareJid room) {
-            toRoom(message, room, sender);
+            toRoom(book.rules(to.domain()).areMeetings() ? identified(message, sender) : message, room, sender);
         } else if (!book.rules(to.domain()).takes(message, sender)) {
             throw new Refused(Condition.SERVICE_UNAVAILABLE, "a service takes no messages, its rooms do");
         }
+    }
+
+    /**
+     * Reactions and replies in a meeting name a message by its id. Who sends none gets one that is the same when he sends it again
+     * over another node, and does not show his session.
+     */
+    private static Message identified(Message message, Endpoint sender) {
+        if (message.id() != null || message.type() != Message.Type.GROUPCHAT) {
+            return message;
+        }
+        int number = sender.number();
+        UUID id = number == 0
+                ? UUID.randomUUID()
+                : UUID.nameUUIDFromBytes((sender.id() + ' ' + number).getBytes(StandardCharsets.UTF_8));
+        return new Message(
+                message.type(), message.to(), message.from(), id.toString(), message.lang(), message.content());
     }
 
     private static boolean says(Message error) {
