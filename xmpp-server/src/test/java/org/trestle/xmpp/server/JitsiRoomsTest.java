@@ -19,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -299,5 +300,27 @@ final class JitsiRoomsTest {
         assertEquals(1, until(other, brewery + "/jvb-2.example").size(), "the focus, and no other bridge");
         until(meet.focus, brewery + "/jvb-2.example");
         enter(alice, brewery, "spy").expectError(Condition.FORBIDDEN, brewery + "/spy");
+    }
+
+    @Test
+    void aNewcomerReadsWhoHasSaidWhatAlsoOfThoseWhoHaveGone() throws Exception {
+        String namespace = "http://jitsi.org/protocol/display-name";
+        meet.meet("standup");
+        enter(
+                alice,
+                ROOM,
+                nick(alice),
+                Element.of("nick", Jitsi.NICK).text("Alice").build());
+        until(alice, ROOM + "/" + nick(alice));
+        Element body = Element.of("body", Namespaces.CLIENT).text("bye").build();
+        Element claimed = Element.of("display-name", namespace).text("Carol").build();
+        alice.send(Message.of(Message.Type.GROUPCHAT, null, ROOM, body, claimed));
+        alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(ROOM + "/" + nick(alice))));
+        until(alice, ROOM + "/" + nick(alice));
+        enter(bob, ROOM, nick(bob));
+        until(bob, ROOM + "/" + nick(bob));
+        Element name = bob.expect().child("display-name", namespace);
+        assertNotNull(name);
+        assertEquals("Alice", name.text());
     }
 }

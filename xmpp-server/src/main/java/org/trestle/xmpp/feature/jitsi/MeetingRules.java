@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.jitsi;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,17 +20,20 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /** The rooms in which people meet: the focus makes them, and they are gone with the last one. Services add their own rules. */
 final class MeetingRules implements RoomRules {
     /** When each has begun, in ms. */
     static final String BEGUN = Rooms.BELONGINGS + "begun";
 
+    private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
     private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
 
     private final Setup setup;
@@ -130,6 +134,27 @@ final class MeetingRules implements RoomRules {
             now = each.presence(who, now);
         }
         return now;
+    }
+
+    /** Newcomers read who has said it, also when he has gone. Clients believe this name, so nobody says it himself. */
+    @Override
+    public Message message(Occupant who, Message said) {
+        if (said.child("body", Namespaces.CLIENT) == null) {
+            return said;
+        }
+        List<Element> content = new ArrayList<>(said.content().elements());
+        content.removeIf(each -> each.is("display-name", DISPLAY_NAME));
+        String name = Jitsi.name(who);
+        if (!name.isEmpty()) {
+            content.add(Element.of("display-name", DISPLAY_NAME).text(name).build());
+        }
+        return new Message(
+                said.type(),
+                said.to(),
+                said.from(),
+                said.id(),
+                said.lang(),
+                Payload.of(content.toArray(Element[]::new)));
     }
 
     @Override

@@ -194,9 +194,14 @@ final class RoomRequests {
             // What a client sends again over another node may be in the log already.
             boolean isRepeated = sender instanceof ClientSession session && session.hasReturned();
             int number = sender.number(); // of this stanza only while it is being routed
-            RoomWork.Decision said = () -> isRepeated && book.at(room).hasSaid(sender.id(), message, number)
-                    ? null
-                    : talk.toAll(book.at(room), message, sender.id(), number, now());
+            RoomWork.Decision said = () -> {
+                LiveRoom live = book.at(room);
+                Occupant who = live.with(sender.id());
+                Message whole = who == null ? message : book.rules(live).message(who, message);
+                return isRepeated && live.hasSaid(sender.id(), whole, number)
+                        ? null
+                        : talk.toAll(live, whole, sender.id(), number, now());
+            };
             if (RoomTalk.isSubject(message)) {
                 work.change(message, sender, said, () -> {});
             } else {

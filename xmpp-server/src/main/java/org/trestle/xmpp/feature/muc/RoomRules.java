@@ -77,6 +77,11 @@ public interface RoomRules {
         return said;
     }
 
+    /** What somebody says to all, and what the server adds. */
+    default Message message(Occupant who, Message said) {
+        return said;
+    }
+
     /** Whether one of them is told of the other's presence, and of what he says. */
     default boolean sees(BareJid room, Jid receiver, Jid other) {
         return true;
