@@ -273,6 +273,33 @@ final class JitsiRoomsTest {
                 .build();
     }
 
+    /** It has another resource each time, and its last session waits to be resumed. */
+    @Test
+    void aBridgeThatStartsAgainGetsTheRequestsForItsName() throws Exception {
+        String brewery = "jvbbrewery@internal.auth." + Conference.DOMAIN;
+        until(enter(meet.focus, Jid.of(brewery), "focus"), brewery + "/focus");
+        Peer before = meet.helper(0, "jvb");
+        before.enable(true, 0);
+        until(enter(before, Jid.of(brewery), "one"), brewery + "/one");
+        before.breaks();
+        Peer now = Peer.bind(
+                meet.cluster.node(1), meet.cluster.loop(), BareJid.of("jvb@auth." + Conference.DOMAIN), "other");
+        until(enter(now, Jid.of(brewery), "one"), brewery + "/one");
+        meet.cluster.settle();
+        now.drained();
+        meet.focus.send(Iq.of(Iq.Type.GET, null, Jid.of(brewery + "/one"), "well", query(INFO)));
+        assertEquals("well", now.expect().id());
+    }
+
+    @Test
+    void aHelperDoesNotTakeThePlaceOfAnotherAccount() throws Exception {
+        meet.meet("standup", alice);
+        enter(meet.helper(1, "jibri"), ROOM, nick(alice)).expectError(Condition.CONFLICT, ROOM + "/" + nick(alice));
+        String brewery = "jvbbrewery@internal.auth." + Conference.DOMAIN;
+        until(enter(meet.helper(0, "jvb"), Jid.of(brewery), "one"), brewery + "/one");
+        enter(meet.helper(0, "jigasi"), Jid.of(brewery), "one").expectError(Condition.CONFLICT, brewery + "/one");
+    }
+
     /** Each tenant has a domain for its meetings; nothing has to be set up for it. */
     @Test
     void tenantsHaveMeetingsOfTheirOwn() throws Exception {

@@ -104,8 +104,10 @@ final class RoomEntry {
         }
         Occupant namesake = live.called(nick);
         // A client that comes back before its old session is known to have ended takes its place.
+        // A helper does so with any resource of its account.
         Occupant ghost = live.sessions(nick).stream()
-                .filter(each -> each.jid().equals(from))
+                .filter(each -> each.jid().equals(from)
+                        || (rules.isHelper(from) && each.jid().bare().equals(from.bare())))
                 .findFirst()
                 .orElse(null);
         Refused.when(
