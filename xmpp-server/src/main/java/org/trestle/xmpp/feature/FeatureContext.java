@@ -67,6 +67,9 @@ public interface FeatureContext {
     /** Others depend on the programs that have these accounts, see {@link StreamFeatures#isNeeded}. */
     void needs(Predicate<BareJid> accounts);
 
+    /** See {@link StreamFeatures#isSoonMissed}. */
+    void missesSoon(Predicate<BareJid> accounts);
+
     /** Sends this to everybody who logs in, before he hears that he has; on his loop. */
     void welcome(Function<FullJid, List<Stanza>> words);
 

@@ -189,6 +189,16 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
+    public void missesSoon(Predicate<BareJid> accounts) {
+        offers.missesSoon(accounts);
+    }
+
+    @Override
+    public boolean isSoonMissed(BareJid account) {
+        return offers.isSoonMissed(account);
+    }
+
+    @Override
     public boolean isNeeded(BareJid account) {
         return offers.isNeeded(account);
     }

@@ -26,6 +26,7 @@ final class StreamOffers implements StreamFeatures {
     private final Map<Stage, List<Supplier<@Nullable Element>>> advertised = new EnumMap<>(Stage.class);
     private final List<Function<FullJid, List<Stanza>>> welcomes = new ArrayList<>();
     private Predicate<BareJid> needed = account -> false;
+    private Predicate<BareJid> soonMissed = account -> false;
 
     void advertise(Stage stage, Supplier<@Nullable Element> feature) {
         advertised.computeIfAbsent(stage, first -> new ArrayList<>()).add(feature);
@@ -46,6 +47,15 @@ final class StreamOffers implements StreamFeatures {
     @Override
     public List<Stanza> welcome(FullJid newcomer) {
         return welcomes.stream().flatMap(each -> each.apply(newcomer).stream()).toList();
+    }
+
+    void missesSoon(Predicate<BareJid> accounts) {
+        soonMissed = soonMissed.or(accounts);
+    }
+
+    @Override
+    public boolean isSoonMissed(BareJid account) {
+        return soonMissed.test(account);
     }
 
     @Override

@@ -378,6 +378,10 @@ public final class ClientSession extends Endpoint {
 
     // One stream after the other (XEP-0198).
 
+    Duration resumable() {
+        return sessions.resumable(jid.bareJid());
+    }
+
     @Override
     public StreamManagement management() {
         return resumption;

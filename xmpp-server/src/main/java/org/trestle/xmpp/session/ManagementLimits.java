@@ -21,4 +21,9 @@ public record ManagementLimits(Duration resumption, int stanzas, int bytes, int 
             throw new IllegalArgumentException("limits of stream management must be at least 1");
         }
     }
+
+    /** See {@link StreamFeatures#isSoonMissed}. */
+    Duration briefResumption() {
+        return resumption.toMinutes() < 1 ? resumption : Duration.ofMinutes(1);
+    }
 }

@@ -66,7 +66,8 @@ final class Resumption implements StreamManagement {
             return new Enabled(null, 0);
         }
         Duration asked = Duration.ofSeconds(seconds);
-        time = seconds == 0 || asked.compareTo(limits.resumption()) > 0 ? limits.resumption() : asked;
+        Duration most = session.resumable();
+        time = seconds == 0 || asked.compareTo(most) > 0 ? most : asked;
         report.begin();
         return new Enabled(Returning.nameOf(session), (int) time.toSeconds());
     }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.session;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -148,6 +149,12 @@ public final class Sessions implements StreamHost, AutoCloseable {
     @Override
     public List<Stanza> welcome(FullJid newcomer) {
         return features.welcome(newcomer);
+    }
+
+    /** For how long a session of this account can be resumed, at most. */
+    Duration resumable(BareJid account) {
+        ManagementLimits limits = context.limits().management();
+        return features.isSoonMissed(account) ? limits.briefResumption() : limits.resumption();
     }
 
     @Override

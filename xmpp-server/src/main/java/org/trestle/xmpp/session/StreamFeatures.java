@@ -22,6 +22,9 @@ public interface StreamFeatures {
      */
     boolean isNeeded(BareJid account);
 
+    /** Whether others suffer while this account seems to be there and is not: its sessions can be resumed for a minute only. */
+    boolean isSoonMissed(BareJid account);
+
     /** What somebody who has just logged in is sent before he hears that he has. */
     List<Stanza> welcome(FullJid newcomer);
 

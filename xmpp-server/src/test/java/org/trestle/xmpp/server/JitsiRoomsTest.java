@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -229,6 +230,23 @@ final class JitsiRoomsTest {
         until(bob, ROOM + "/" + nick(alice));
         Presence back = present(bob, ROOM + "/" + nick(bob));
         assertEquals("participant", item(back, "role"), "he is no owner any more");
+    }
+
+    /** Until then the focus makes nobody else a moderator. */
+    @Test
+    void whoHasLostHisConnectionIsGoneAfterAMinute() throws Exception {
+        meet.meet("standup", alice, bob);
+        alice.enable(true, 0);
+        alice.breaks();
+        meet.cluster.timers.advance(Duration.ofSeconds(59));
+        meet.cluster.settle();
+        assertEquals(3, Rooms.in(meet.cluster.node(0).tables, room("standup")).size());
+        meet.cluster.timers.advance(Duration.ofSeconds(2));
+        meet.cluster.settle();
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        assertEquals(
+                Presence.Type.UNAVAILABLE,
+                present(bob, ROOM + "/" + nick(alice)).type());
     }
 
     /** The focus takes nobody's place, and gets into a meeting that is full. */
