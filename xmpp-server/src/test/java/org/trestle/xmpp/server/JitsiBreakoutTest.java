@@ -18,9 +18,11 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -228,5 +230,37 @@ final class JitsiBreakoutTest {
         meet.cluster.settle();
         meet.focus.drained();
         enter(meet.focus, none, "focus").expectError(Condition.NOT_ALLOWED, none + "/focus");
+    }
+
+    @Test
+    void theListHasTheSubjectOfTheMeeting() throws Exception {
+        opened("Group 1");
+        alice.send(Message.of(
+                Message.Type.GROUPCHAT,
+                null,
+                ROOM,
+                Element.of("subject", Namespaces.CLIENT).text("Plans").build()));
+        carol.expect();
+        assertEquals("Plans", ((Map<?, ?>) rooms(carol).get("standup")).get("name"));
+    }
+
+    @Test
+    void theListComesAgainForANewNameAndNotForOtherPresence() throws Exception {
+        opened("Group 1");
+        String his = ROOM + "/" + nick(bob);
+        Presence named = Presence.of(
+                Presence.Type.AVAILABLE,
+                null,
+                Jid.of(his),
+                Element.of("nick", Jitsi.NICK).text("Robert").build());
+        bob.send(named);
+        until(carol, his);
+        Map<?, ?> people = (Map<?, ?>) ((Map<?, ?>) rooms(carol).get("standup")).get("participants");
+        assertEquals("Robert", ((Map<?, ?>) people.get(his)).get("displayName"));
+        bob.send(named);
+        until(carol, his);
+        meet.cluster.settle();
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        carol.expectNothing();
     }
 }

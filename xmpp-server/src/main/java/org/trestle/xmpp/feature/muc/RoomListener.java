@@ -20,6 +20,9 @@ public interface RoomListener {
     /** Somebody was sent away by the one who has this nick; that he {@link #went} is told, too. */
     default void removed(BareJid room, Occupant who, String by, boolean isHere) {}
 
+    /** A meeting has another subject. */
+    default void retitled(BareJid room) {}
+
     /** There is no such room any more, and nothing of what belonged to it. */
     default void ended(BareJid room) {}
 }

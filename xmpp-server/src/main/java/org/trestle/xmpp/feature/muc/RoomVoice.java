@@ -114,6 +114,9 @@ final class RoomVoice {
                         ? message.withTo(to.jid())
                         : null,
                 When.SOON);
+        if (rules.areMeetings() && RoomTalk.isSubject(message)) {
+            book.listeners(each -> each.retitled(live.address()));
+        }
     }
 
     /** It had lost its place, or its voice, before its turn came. */

@@ -16,6 +16,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /** What other features see of rooms, and do in them as the service itself. Any thread. */
 public final class Rooms {
@@ -96,6 +97,14 @@ public final class Rooms {
     public Affiliation affiliation(BareJid room, Jid who) {
         Room known = book.at(room).room();
         return known == null ? Affiliation.NONE : known.affiliation(who);
+    }
+
+    /** What it is about; empty when nobody has said so. */
+    public String subjectOf(BareJid room) {
+        Room known = book.at(room).room();
+        Room.Subject subject = known == null ? null : known.subject();
+        Element said = subject == null ? null : Payload.of(subject.content()).child("subject", Namespaces.CLIENT);
+        return said == null ? "" : said.text();
     }
 
     /** The same for one room from its beginning to its end, and another one for the next room of this name; null when there is none. */

@@ -22,6 +22,9 @@ final class Updates implements RoomListener {
     private final Meetings meetings;
     private final Set<BareJid> due = ConcurrentHashMap.newKeySet();
 
+    /** Who was in each room when that was told last. Most presence is about something else, such as being muted. */
+    private final Map<BareJid, Map<String, @Nullable Object>> told = new ConcurrentHashMap<>();
+
     Updates(Breakout breakout, Meetings meetings) {
         this.breakout = breakout;
         this.meetings = meetings;
@@ -35,6 +38,26 @@ final class Updates implements RoomListener {
     @Override
     public void went(BareJid room, Occupant who, boolean isHere) {
         moved(room, who);
+    }
+
+    @Override
+    public void changed(BareJid room, Occupant who, boolean isHere) {
+        Map<String, @Nullable Object> last = told.get(room);
+        if (last == null || !participant(who).equals(last.get(room + "/" + who.nick()))) {
+            moved(room, who);
+        }
+    }
+
+    @Override
+    public void retitled(BareJid room) {
+        if (breakout.family(room).counter() > 0) {
+            soon(room);
+        }
+    }
+
+    @Override
+    public void ended(BareJid room) {
+        told.remove(room);
     }
 
     private void moved(BareJid room, Occupant who) {
@@ -60,13 +83,16 @@ final class Updates implements RoomListener {
     private void tell(BareJid main) {
         Family family = breakout.family(main);
         Map<String, @Nullable Object> rooms = Json.of();
-        rooms.put(
-                main.local(),
-                Json.of(
-                        "isMainRoom", true,
-                        "id", main.local(),
-                        "jid", main.toString(),
-                        "participants", participants(main)));
+        Map<String, @Nullable Object> meeting = Json.of(
+                "isMainRoom", true,
+                "id", main.local(),
+                "jid", main.toString(),
+                "participants", participants(main));
+        String subject = meetings.rooms().subjectOf(main);
+        if (!subject.isEmpty()) {
+            meeting.put("name", subject);
+        }
+        rooms.put(main.local(), meeting);
         family.names()
                 .forEach((room, name) -> rooms.put(
                         room.local(),
@@ -91,14 +117,14 @@ final class Updates implements RoomListener {
         Map<String, @Nullable Object> all = Json.of();
         for (Occupant each : meetings.rooms().in(room)) {
             if (isPerson(each)) {
-                all.put(
-                        room + "/" + each.nick(),
-                        Json.of(
-                                "jid", each.jid().toString(),
-                                "role", each.role().word(),
-                                "displayName", Jitsi.name(each)));
+                all.put(room + "/" + each.nick(), participant(each));
             }
         }
+        told.compute(room, (same, before) -> meetings.rooms().exists(room) ? all : null);
         return all;
+    }
+
+    private static Map<String, @Nullable Object> participant(Occupant who) {
+        return Json.of("jid", who.jid().toString(), "role", who.role().word(), "displayName", Jitsi.name(who));
     }
 }
