@@ -20,6 +20,7 @@ import org.trestle.xmpp.feature.jitsi.breakout.Breakout;
 import org.trestle.xmpp.feature.jitsi.endconference.EndConference;
 import org.trestle.xmpp.feature.jitsi.lobby.Lobby;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadata;
+import org.trestle.xmpp.feature.jitsi.permissions.Permissions;
 import org.trestle.xmpp.feature.jitsi.polls.Polls;
 import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStats;
 import org.trestle.xmpp.feature.last.LastFeature;
@@ -85,6 +86,7 @@ public final class Features {
                 new Lobby(metadata, breakout),
                 new AvModeration(metadata),
                 new EndConference(),
+                new Permissions(),
                 new Polls(),
                 new SpeakerStats(),
                 breakout);

@@ -19,6 +19,7 @@ import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
@@ -134,6 +135,16 @@ final class MeetingRules implements RoomRules {
             now = each.presence(who, now);
         }
         return now;
+    }
+
+    @Override
+    public List<Element> ownPresence(Occupant who) {
+        return isHelper(who.jid()) ? List.of() : all(each -> each.ownPresence(who));
+    }
+
+    @Override
+    public @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
+        return isHelper(who.jid()) ? null : first(each -> each.asking(room, who, request));
     }
 
     /** Newcomers read who has said it, also when he has gone. Clients believe this name, so nobody says it himself. */

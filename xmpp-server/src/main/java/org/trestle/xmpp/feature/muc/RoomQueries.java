@@ -170,6 +170,9 @@ final class RoomQueries {
             answer(iq, sender);
             return;
         }
+        if (iq.isRequest()) {
+            Refused.because(book.rules(live).asking(live.address(), own, iq));
+        }
         Iq passed = iq.withFrom(live.of(own.nick())).withTo(receiver.jid());
         switchboard.route(
                 iq.isRequest() ? marked(passed, own) : toAsker(passed, live.sessions(receiver.nick())), sender);

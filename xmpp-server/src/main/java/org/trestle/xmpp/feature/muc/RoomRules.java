@@ -7,6 +7,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -75,6 +76,16 @@ public interface RoomRules {
     /** What somebody says of himself with his presence, and what the server knows better. */
     default byte[] presence(Jid who, byte[] said) {
         return said;
+    }
+
+    /** What only he himself reads in his presence. */
+    default List<Element> ownPresence(Occupant who) {
+        return List.of();
+    }
+
+    /** Why he cannot ask this of another occupant; null when he can. */
+    default @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
+        return null;
     }
 
     /** What somebody says to all, and what the server adds. */

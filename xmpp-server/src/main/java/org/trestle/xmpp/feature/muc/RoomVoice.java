@@ -333,7 +333,11 @@ final class RoomVoice {
                     all.removeAll(List.of(100, 201, 210));
                 }
                 Element x = Muc.user(item(who, affiliation, named, reason, renamed), all, more);
-                return id == null ? Muc.with(content, x) : Muc.with(content, x, id);
+                List<Element> added = new ArrayList<>(id == null ? List.of(x) : List.of(x, id));
+                if (own) {
+                    added.addAll(rules.ownPresence(who));
+                }
+                return Muc.with(content, added.toArray(Element[]::new));
             });
             return new Presence(type, to.jid(), from, null, null, payload);
         };

@@ -13,6 +13,9 @@ import org.trestle.xmpp.xml.Namespaces;
 /** What a token says that was found to be right at the login. */
 record Claims(String room, String tenant, Map<?, ?> context) {
     static final String ROOM = "room";
+    static final String PERMISSIONS = "permissions";
+    private static final String JITSI = "http://jitsi.org/jitmeet";
+    private static final String NAME = "[A-Za-z_][A-Za-z0-9_-]*";
     private static final String ANY = "*";
 
     private static final JwtConsumer READER = new JwtConsumerBuilder()
@@ -64,7 +67,7 @@ record Claims(String room, String tenant, Map<?, ?> context) {
         }
         Element.Builder user = Element.of("user", Namespaces.CLIENT);
         user().forEach((name, value) -> {
-            if (value != null && String.valueOf(name).matches("[A-Za-z_][A-Za-z0-9_-]*")) {
+            if (value != null && String.valueOf(name).matches(NAME)) {
                 user.child(String.valueOf(name), value.toString());
             }
         });
@@ -73,5 +76,24 @@ record Claims(String room, String tenant, Map<?, ?> context) {
         return group == null
                 ? identity.build()
                 : identity.child("group", group.toString()).build();
+    }
+
+    /** What he may do, for his presence; null when the token leaves that to his role. */
+    @Nullable
+    Element permissions() {
+        if (!(context.get("features") instanceof Map<?, ?> features)) {
+            return null;
+        }
+        Element.Builder all = Element.of(PERMISSIONS, JITSI);
+        features.forEach((name, value) -> {
+            if (String.valueOf(name).matches(NAME)) {
+                boolean may = "true".equals(String.valueOf(value));
+                all.child(Element.of("p", JITSI)
+                        .attribute("name", String.valueOf(name))
+                        .attribute("val", String.valueOf(may))
+                        .build());
+            }
+        });
+        return all.build();
     }
 }

@@ -57,19 +57,27 @@ public record TokenRules(Tables tables, Directory directory, Endpoints endpoints
         return claims != null && claims.isModerator() ? Affiliation.OWNER : null;
     }
 
-    /** Nobody says himself who he is. */
+    /** Nobody says himself who he is, or what he may do. */
     @Override
     public byte[] presence(Jid who, byte[] said) {
         Claims claims = of(who);
         Element identity = claims == null ? null : claims.identity();
+        Element permissions = claims == null ? null : claims.permissions();
         Payload payload = Payload.of(said);
-        if (identity == null && !payload.mentions("identity")) {
+        if (identity == null
+                && permissions == null
+                && !payload.mentions("identity")
+                && !payload.mentions(Claims.PERMISSIONS)) {
             return said;
         }
         List<Element> content = new ArrayList<>(payload.elements());
-        content.removeIf(each -> each.is("identity", Namespaces.CLIENT));
+        content.removeIf(
+                each -> each.is("identity", Namespaces.CLIENT) || each.name().equals(Claims.PERMISSIONS));
         if (identity != null) {
             content.add(identity);
+        }
+        if (permissions != null) {
+            content.add(permissions);
         }
         return Payload.of(content.toArray(Element[]::new)).bytes();
     }
