@@ -18,6 +18,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.avmoderation.AvModeration;
 import org.trestle.xmpp.feature.jitsi.breakout.Breakout;
 import org.trestle.xmpp.feature.jitsi.endconference.EndConference;
+import org.trestle.xmpp.feature.jitsi.filesharing.FileSharing;
 import org.trestle.xmpp.feature.jitsi.lobby.Lobby;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadata;
 import org.trestle.xmpp.feature.jitsi.permissions.Permissions;
@@ -87,6 +88,7 @@ public final class Features {
                 new AvModeration(metadata),
                 new EndConference(),
                 new Permissions(),
+                new FileSharing(),
                 new Polls(),
                 new SpeakerStats(),
                 breakout);

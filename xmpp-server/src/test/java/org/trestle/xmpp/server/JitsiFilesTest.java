@@ -1,0 +1,100 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.Conference.enter;
+import static org.trestle.xmpp.server.Conference.json;
+import static org.trestle.xmpp.server.Conference.nick;
+import static org.trestle.xmpp.server.Conference.tell;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** The files of a meeting: alice is a moderator, bob is not. */
+final class JitsiFilesTest {
+    private static final BareJid ROOM = Conference.room("standup");
+    private static final String SERVICE = "filesharing";
+    private static final String ADDRESS = SERVICE + "." + Conference.DOMAIN;
+
+    private Conference meet;
+    private Peer alice;
+    private Peer bob;
+
+    @BeforeEach
+    void start() throws Exception {
+        meet = new Conference(3);
+        alice = meet.person(1, "standup");
+        bob = meet.person(2, "standup");
+        meet.meet("standup", alice, bob);
+        meet.moderates(alice, ROOM);
+        bob.drained();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        meet.close();
+    }
+
+    private static Element add(Object... members) {
+        return Element.of("file-sharing", Jitsi.NAMESPACE)
+                .attribute("type", "add")
+                .text(Json.text(Json.of(members)))
+                .build();
+    }
+
+    private static Element remove(@Nullable String id) {
+        return Element.of("file-sharing", Jitsi.NAMESPACE)
+                .attribute("type", "remove")
+                .attribute("fileId", id)
+                .build();
+    }
+
+    @Test
+    void theOthersReadEachChangeAndNewcomersTheList() throws Exception {
+        tell(alice, SERVICE, add("fileId", "a", "fileSize", 7, "authorParticipantId", nick(bob), "deep", List.of()));
+        Map<String, Object> file = Map.of(
+                "fileId",
+                "a",
+                "fileSize",
+                7,
+                "authorParticipantId",
+                nick(alice),
+                "authorParticipantJid",
+                alice.jid.toString(),
+                "authorParticipantName",
+                "",
+                "conferenceFullName",
+                ROOM.toString());
+        assertEquals(Map.of("type", "file-sharing", "event", "add", "file", file), json(bob, SERVICE));
+        tell(alice, SERVICE, add("fileId", "b"));
+        json(bob, SERVICE);
+        meet.cluster.settle();
+        tell(alice, SERVICE, remove("b"));
+        assertEquals(Map.of("type", "file-sharing", "event", "remove", "fileId", "b"), json(bob, SERVICE));
+        alice.expectNothing();
+        meet.focus.expectNothing();
+
+        Peer carol = meet.person(0, "standup");
+        enter(carol, ROOM, nick(carol));
+        assertEquals(Map.of("type", "file-sharing", "event", "list", "files", Map.of("a", file)), json(carol, SERVICE));
+    }
+
+    @Test
+    void whatIsNotPermittedOrNotUnderstoodIsRefused() throws Exception {
+        for (Element each : List.of(add("fileId", "a"), remove("a"))) {
+            tell(bob, SERVICE, each).expectError(Condition.FORBIDDEN, ADDRESS);
+        }
+        for (Element each : List.of(add(), add("fileId", 1), add("fileId", "x".repeat(4000)), remove(null))) {
+            tell(alice, SERVICE, each).expectError(Condition.BAD_REQUEST, ADDRESS);
+        }
+        bob.expectNothing();
+    }
+}
