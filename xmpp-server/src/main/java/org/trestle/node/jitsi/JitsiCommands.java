@@ -35,12 +35,16 @@ public final class JitsiCommands implements Capability {
     /** As Jitsi's own images name the domains. */
     private static final String DOCKER = "--docker";
 
+    /** People log in with an account, or as guests at a domain beside. */
+    private static final String PASSWORDS = "--passwords";
+
     private static final List<String> HELPERS = List.of("focus", "jvb");
 
     /** @param password null when the account was there already */
     private record Helper(String jid, @Nullable String password) {}
 
-    private record Enabled(Setup setup, List<Helper> helpers) {}
+    private record Enabled(
+            Setup setup, List<Helper> helpers, @Nullable String guests) {}
 
     private static final Fields<Helper> HELPER = Fields.<Helper>of()
             .with("jid", Schema.TEXT, Helper::jid)
@@ -50,6 +54,7 @@ public final class JitsiCommands implements Capability {
             .with("domain", Schema.TEXT, enabled -> enabled.setup().domain())
             .with("rooms", Schema.TEXT, enabled -> enabled.setup().rooms())
             .with("bridges", Schema.TEXT, enabled -> enabled.setup().brewery())
+            .optional("guests", Schema.TEXT, Enabled::guests)
             .with("accounts", Schema.list(HELPER), Enabled::helpers)
             .said(JitsiCommands::words);
 
@@ -85,8 +90,8 @@ public final class JitsiCommands implements Capability {
         List<Verb<?>> verbs = new ArrayList<>(List.of(
                 Verb.change(
                         "xmpp jitsi enable",
-                        "<domain> [--docker]",
-                        "sets up Jitsi Meet for a domain; --docker: with the names of Jitsi's images",
+                        "<domain> [--docker] [--passwords]",
+                        "sets up Jitsi Meet for a domain; --docker: with the names of Jitsi's images; --passwords: with accounts, and guests",
                         ENABLED,
                         this::enable),
                 Verb.change(
@@ -118,8 +123,17 @@ public final class JitsiCommands implements Capability {
             DomainCommands.notOfACallBridge(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
-        settings.serve(change, List.of(domain, setup.helpers()));
-        Setting.anonymous(domain).put(change, true);
+        // Typed again without the option, it must not let everybody in where the focus trusts all.
+        boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(setup.guests()));
+        List<String> logins = new ArrayList<>(List.of(domain, setup.helpers()));
+        if (passwords) {
+            DomainCommands.notOfACallBridge(callBridges, settings, setup.guests());
+            logins.add(setup.guests());
+            Setting.anonymous(setup.guests()).put(change, true);
+            RoomServices.put(change, "conference." + setup.guests(), false);
+        }
+        settings.serve(change, logins);
+        Setting.anonymous(domain).put(change, passwords ? null : true);
         roomsOf(setup)
                 .forEach(each ->
                         RoomServices.put(change, each, each.equals(setup.rooms()) || each.equals(setup.breweries())));
@@ -129,7 +143,7 @@ public final class JitsiCommands implements Capability {
         for (String name : HELPERS) {
             helpers.add(helper(name + "@" + setup.helpers()));
         }
-        return new Enabled(setup, helpers);
+        return new Enabled(setup, helpers, passwords ? setup.guests() : null);
     }
 
     /** Where it has rooms, and where the server would have some that nobody needs. */
@@ -150,6 +164,11 @@ public final class JitsiCommands implements Capability {
     private static String words(Enabled enabled) {
         Setup setup = enabled.setup();
         StringBuilder text = new StringBuilder("SUCCESS: Jitsi Meet is set up for " + setup.domain() + "\n");
+        if (enabled.guests() != null) {
+            text.append("People log in there with an account, guests at ")
+                    .append(enabled.guests())
+                    .append(".\n");
+        }
         boolean secrets = false;
         for (Helper each : enabled.helpers()) {
             secrets |= each.password() != null;
@@ -175,6 +194,10 @@ public final class JitsiCommands implements Capability {
         }
         Change.Builder change = Change.of().delete(Setups.TABLE, domain);
         Setting.anonymous(domain).put(change, null);
+        if (settings.anonymous(setup.guests())) {
+            Setting.anonymous(setup.guests()).put(change, null);
+            RoomServices.put(change, "conference." + setup.guests(), null);
+        }
         TokenTerms.put(change, domain, null);
         roomsOf(setup).forEach(each -> RoomServices.put(change, each, null));
         Await.everywhere(cluster, cluster.tables().commit(change.build()));

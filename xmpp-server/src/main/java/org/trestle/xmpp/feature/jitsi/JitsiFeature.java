@@ -61,8 +61,8 @@ public final class JitsiFeature implements Feature {
         ServiceDesk desk = new ServiceDesk(setups, rooms, services, context.switchboard());
         context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, desk)));
         context.needs(account -> setups.all().stream().anyMatch(each -> each.isHelper(account)));
-        context.missesSoon(account -> setups.all().stream()
-                .anyMatch(each -> each.isHelper(account) || each.domain().equals(account.domain())));
+        context.missesSoon(account ->
+                setups.all().stream().anyMatch(each -> each.isHelper(account) || each.hasPeople(account.domain())));
         context.discovery().identities(domain -> identities(setups.at(domain)));
         context.serve(new FocusAlias(setups, context.site().cluster().directory(), context.switchboard()));
         context.serve(desk);

@@ -28,6 +28,16 @@ public record Setup(String domain, String rooms, String breweries) {
         return "auth." + domain;
     }
 
+    /** Where people log in without an account when {@link #domain} wants one. */
+    public String guests() {
+        return "guest." + domain;
+    }
+
+    /** Whether people log in to this domain. */
+    boolean hasPeople(String at) {
+        return at.equals(domain) || at.equals(guests());
+    }
+
     /** The account of Jicofo. */
     public BareJid focus() {
         return BareJid.of("focus@" + helpers());
