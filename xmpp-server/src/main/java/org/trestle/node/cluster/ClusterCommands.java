@@ -181,7 +181,13 @@ public final class ClusterCommands implements Capability {
     }
 
     private Invited invite(Request request) throws ConsoleException {
-        Membership.Invitation invitation = Await.everywhere(cluster, membership.invite(validity(request)));
+        Duration validity = validity(request);
+        ClusterStatus status = cluster.status();
+        // Not one that is joining: it has not heard yet that it is in a cluster.
+        if (!status.clustered() && status.role() == Role.LEADER) {
+            Await.membership(membership.initialize(request::progress));
+        }
+        Membership.Invitation invitation = Await.everywhere(cluster, membership.invite(validity));
         NodeAddress address = cluster.status().peers().stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .map(ClusterStatus.Peer::cluster)
