@@ -126,6 +126,18 @@ final class DoctorTest {
     }
 
     @Test
+    void theRecordForClientsIsMissing() throws Exception {
+        node.zones.server("10.61.7.53", FakeZones.right("_xmpps?-client.*", ""));
+        names("_xmpp-client._tcp.example.com has no SRV record", LOGINS);
+    }
+
+    @Test
+    void aResolverFailsNowAndThen() throws Exception {
+        node.zones.server("10.61.7.54", FakeZones.right()).failing("10.61.7.54", 2);
+        names("the resolver 10.61.7.54 fails now and then");
+    }
+
+    @Test
     void aRecordHasTheWrongPort() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.right(" 5223 ", " 5222 "));
         names("names port 5222, which should be 5223", BRIDGES);
