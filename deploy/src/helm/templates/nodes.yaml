@@ -64,8 +64,11 @@ spec:
             initialDelaySeconds: 60
             periodSeconds: 20
             failureThreshold: 6
+          {{- if gt (int .Values.nodes) 1 }}
+          # A node that is alone has nobody to hand over to.
           lifecycle:
             preStop: {exec: {command: [trestle, node, drain, --wait, 60s]}}
+          {{- end }}
           resources:
             requests: {cpu: {{ .Values.cpu }}, memory: {{ .Values.memory }}}
             limits: {memory: {{ .Values.memory }}}
