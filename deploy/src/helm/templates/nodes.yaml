@@ -49,7 +49,8 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: TRESTLE_JAVA_OPTS, value: "-XX:MaxRAMPercentage=50"}
+            # A pod comes back with another address, and Java would remember the old one for 30 s.
+            - {name: TRESTLE_JAVA_OPTS, value: "-XX:MaxRAMPercentage=50 -Dsun.net.inetaddr.ttl=2"}
           ports:
             - {name: client, containerPort: 5222}
             - {name: component, containerPort: 5223}
