@@ -1,5 +1,6 @@
 {{- if not .Values.certificate }}
-{{- $made := genSelfSignedCert .Values.domain nil (list .Values.domain) 3650 }}
+{{- $pods := printf "*.%s-nodes.%s.svc" .Release.Name .Release.Namespace }}
+{{- $made := genSelfSignedCert .Values.domain nil (list .Values.domain $pods) 3650 }}
 apiVersion: v1
 kind: Secret
 metadata:
