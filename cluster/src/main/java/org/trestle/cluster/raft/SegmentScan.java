@@ -21,6 +21,7 @@ final class SegmentScan {
     static final int HEADER = 64;
     private static final int VERSION = 1;
     private static final int RECORD_HEADER = 4 + 4;
+    private static final int PIECE = 64 << 10;
     private static final byte[] ZEROS = new byte[4096];
     private static final Serializer ENTRIES = Serializer.using(RaftNamespaces.RAFT_STORAGE);
 
@@ -56,7 +57,7 @@ final class SegmentScan {
     }
 
     static SegmentScan of(Path file, int entryBytes) throws LogException, IOException {
-        byte[] bytes = Files.readAllBytes(file);
+        byte[] bytes = read(file);
         if (bytes.length < HEADER) {
             throw new LogException(
                     file + " is truncated: " + bytes.length + " bytes are fewer than its header." + DiskCheck.ADVICE);
@@ -78,6 +79,17 @@ final class SegmentScan {
         Reading reading = new Reading(first);
         reading.run(bytes, entryBytes);
         return new SegmentScan(file, first, reading, bytes);
+    }
+
+    /** In pieces: Java would keep a buffer of the size of the file for as long as this thread lives. */
+    private static byte[] read(Path file) throws IOException {
+        byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
+        try (InputStream in = Files.newInputStream(file)) {
+            for (int at = 0; at < bytes.length; at += PIECE) {
+                in.readNBytes(bytes, at, Math.min(PIECE, bytes.length - at));
+            }
+        }
+        return bytes;
     }
 
     private static final class Reading {
