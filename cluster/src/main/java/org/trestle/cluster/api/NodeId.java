@@ -2,7 +2,6 @@ package org.trestle.cluster.api;
 
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.regex.Pattern;
 
 /**
  * A node's identity: random, made together with its log and kept beside it. It is not an address, and it never outlives
@@ -11,12 +10,21 @@ import java.util.regex.Pattern;
  * @param value 16 lower-case hexadecimal digits
  */
 public record NodeId(String value) implements Comparable<NodeId> {
-    private static final Pattern SHAPE = Pattern.compile("[0-9a-f]{16}");
 
     public NodeId {
-        if (!SHAPE.matcher(value).matches()) {
+        if (!hasShape(value)) {
             throw new IllegalArgumentException("a node id is 16 hexadecimal digits, not \"" + value + "\"");
         }
+    }
+
+    /** Asked for each member at each entry of the log. */
+    private static boolean hasShape(String value) {
+        boolean has = value.length() == 16;
+        for (int i = 0; has && i < value.length(); i++) {
+            char c = value.charAt(i);
+            has = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+        }
+        return has;
     }
 
     /** A fresh identity that no other node has. */

@@ -3,7 +3,10 @@ package org.trestle.cluster.raft;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.time.Timers;
 
@@ -33,12 +36,18 @@ record LogView(
                 position + behind,
                 position,
                 clock.quorumHeard(self, members, timers.nanos()),
-                members.stream()
-                        .filter(member -> !link.retired() || !member.memberId().equals(self))
-                        .map(member -> new LogStatus.Member(
-                                Ids.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE))
-                        .sorted((a, b) -> a.id().compareTo(b.id()))
-                        .toList(),
+                listed(members, self),
                 handOver.given());
+    }
+
+    private List<LogStatus.Member> listed(Collection<RaftMember> members, MemberId self) {
+        List<LogStatus.Member> all = new ArrayList<>(members.size());
+        for (RaftMember member : members) {
+            if (!link.retired() || !member.memberId().equals(self)) {
+                all.add(new LogStatus.Member(Ids.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE));
+            }
+        }
+        all.sort(Comparator.comparing(LogStatus.Member::id));
+        return all;
     }
 }

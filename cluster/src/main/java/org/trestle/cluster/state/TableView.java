@@ -60,9 +60,12 @@ final class TableView {
         while (changes.hasNext()) {
             changes.next().ops().forEach(op -> write(index, op, next, differences));
         }
-        long rowsAfter = rows + differences.stream().mapToLong(TableView::rows).sum();
-        long bytesAfter =
-                bytes + differences.stream().mapToLong(TableView::bytes).sum();
+        long rowsAfter = rows;
+        long bytesAfter = bytes;
+        for (Difference difference : differences) {
+            rowsAfter += rows(difference);
+            bytesAfter += bytes(difference);
+        }
         if (next.size() > Limits.TABLES) {
             return new Reply(Reply.Status.REJECTED, index, "there are " + Limits.TABLES + " tables already");
         }
