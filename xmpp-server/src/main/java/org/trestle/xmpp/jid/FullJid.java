@@ -1,5 +1,6 @@
 package org.trestle.xmpp.jid;
 
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** {@code local@domain/resource}: one connected session of an account, or an occupant of a room. */
@@ -7,6 +8,7 @@ public final class FullJid implements Jid {
     private final BareJid bareJid;
     private final String resource;
     private final String text;
+    private volatile byte @Nullable [] written;
 
     FullJid(BareJid bareJid, String resource) {
         this.bareJid = bareJid;
@@ -20,6 +22,16 @@ public final class FullJid implements Jid {
             return full;
         }
         throw new IllegalArgumentException("'" + text + "' is not of the form local@domain/resource");
+    }
+
+    /** Its text as the one who writes stanzas wants it, made once. Shared: never to be changed. */
+    public byte[] written(Function<String, byte[]> how) {
+        byte[] known = written;
+        if (known == null) {
+            known = how.apply(text);
+            written = known;
+        }
+        return known;
     }
 
     public BareJid bareJid() {

@@ -3,6 +3,8 @@ package org.trestle.xmpp.stanza;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -38,8 +40,8 @@ final class StanzaWriter {
         if (alone) {
             xml.raw(out, DECLARATION);
         }
-        attribute(xml, out, FROM, text(stanza.from()));
-        attribute(xml, out, TO, text(stanza.to()));
+        address(xml, out, FROM, stanza.from());
+        address(xml, out, TO, stanza.to());
         attribute(xml, out, ID, id(stanza));
         attribute(xml, out, TYPE, stanza.typeText());
         attribute(xml, out, LANG, stanza.lang());
@@ -73,6 +75,16 @@ final class StanzaWriter {
     private static @Nullable String id(Stanza stanza) {
         String id = stanza.id();
         return id == null || id.isEmpty() ? null : id;
+    }
+
+    /** Those of sessions and occupants are written again and again. */
+    private static void address(XmlBytes xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
+        if (jid instanceof FullJid full) {
+            xml.raw(out, name);
+            xml.raw(out, full.written(XmlBytes::quoted));
+        } else {
+            attribute(xml, out, name, text(jid));
+        }
     }
 
     private static void attribute(XmlBytes xml, ByteBuf out, byte[] name, @Nullable String value) {

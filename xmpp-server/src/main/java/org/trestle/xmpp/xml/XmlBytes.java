@@ -54,10 +54,23 @@ public final class XmlBytes {
     /** Appends the value of an attribute with its quotes; makes no objects for plain ASCII. */
     public void quoted(ByteBuf out, String value) {
         if (!plain(value)) {
-            StringBuilder escaped = new StringBuilder(value.length() + 16).append('\'');
-            XmlWriter.escape(escaped, value, true);
-            raw(out, escaped.append('\'').toString().getBytes(StandardCharsets.UTF_8));
+            raw(out, quoted(value));
         }
+    }
+
+    /** The same as bytes of its own. */
+    public static byte[] quoted(String value) {
+        String text = value;
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            if (c < ASCII && !PLAIN[c]) {
+                StringBuilder escaped = new StringBuilder();
+                XmlWriter.escape(escaped, value, true);
+                text = escaped.toString();
+                break;
+            }
+        }
+        return ("'" + text + "'").getBytes(StandardCharsets.UTF_8);
     }
 
     /** False when it is not, or does not fit: nothing is appended then. */
