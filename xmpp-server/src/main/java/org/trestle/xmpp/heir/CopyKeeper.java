@@ -76,6 +76,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
                 frame.skipBytes(1);
                 copies.put(session, SessionCopy.read(frame));
                 sources.put(session, from);
+                endpoints.changed();
             } else {
                 SessionCopy known = copies.get(session);
                 SessionCopy listener = known == null ? SessionCopy.unknown() : known;

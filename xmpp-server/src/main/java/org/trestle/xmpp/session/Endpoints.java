@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ public final class Endpoints {
     // The sets are confined to their loops, so that a round over all endpoints costs one task a loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
+    private final AtomicLong changes = new AtomicLong();
     private volatile Absent absent = NOBODY;
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
@@ -41,6 +43,7 @@ public final class Endpoints {
     /** Called before the identity of the endpoint is in the directory. Any thread. */
     public void add(Endpoint endpoint) {
         byId.put(endpoint.id(), endpoint);
+        changed();
         endpoint.onLoop(() ->
                 byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint));
     }
@@ -112,11 +115,22 @@ public final class Endpoints {
     /** Called on the endpoint's loop. */
     public void remove(Endpoint endpoint) {
         byId.remove(endpoint.id(), endpoint);
+        changed();
         Set<Endpoint> onLoop = byLoop.get(endpoint.loop());
         if (onLoop != null) {
             onLoop.remove(endpoint);
         }
         removed.accept(endpoint);
+    }
+
+    /** An endpoint has come or gone, or one more session is {@linkplain Absent kept}. */
+    public void changed() {
+        changes.incrementAndGet();
+    }
+
+    /** What was looked up here holds while this is the same. */
+    public long changes() {
+        return changes.get();
     }
 
     public @Nullable Endpoint get(String id) {

@@ -117,9 +117,9 @@ final class BoshStream implements Carrier {
         }
         patience = BoshTerms.INACTIVITY;
         since = now();
-        call.gone().thenRun(() -> onLoop(this::flush));
+        call.gone().thenRun(() -> onLoop(this::answerWaiting));
         inflow.drain();
-        flush();
+        answerWaiting();
     }
 
     /** What comes next in the order of the requests. */
@@ -202,13 +202,13 @@ final class BoshStream implements Carrier {
         }
         if (!flushPlanned) {
             flushPlanned = true;
-            onLoop(this::flush);
+            onLoop(this::answerWaiting);
         }
         return room;
     }
 
     /** Answers the oldest request when there is something to say, or when more wait than the client wants to. */
-    private void flush() {
+    private void answerWaiting() {
         flushPlanned = false;
         for (BoshWindow.Call oldest = window.oldest(); !over && oldest != null; oldest = window.oldest()) {
             if (oldest.gone().isDone()) {
@@ -328,14 +328,14 @@ final class BoshStream implements Carrier {
             say(StreamText.alone(StreamText.error(error)));
         } else {
             attributes += " type='terminate'";
-            onLoop(this::flush);
+            onLoop(this::answerWaiting);
         }
     }
 
     @Override
     public void close() {
         onLoop(() -> {
-            flush();
+            answerWaiting();
             abort();
         });
     }
@@ -398,7 +398,7 @@ final class BoshStream implements Carrier {
 
     private void goesOn() {
         inflow.drain();
-        flush();
+        answerWaiting();
     }
 
     @Override
@@ -409,7 +409,7 @@ final class BoshStream implements Carrier {
     @Override
     public void goOn() {
         inflow.goOn();
-        flush();
+        answerWaiting();
     }
 
     @Override

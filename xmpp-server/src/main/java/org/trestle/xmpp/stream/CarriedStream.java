@@ -356,6 +356,13 @@ final class CarriedStream implements XmppStream {
     }
 
     @Override
+    public void flush() {
+        if (phase == Phase.OPEN) {
+            carrier.flush();
+        }
+    }
+
+    @Override
     public void request() {
         say(Acknowledgements.REQUEST);
     }

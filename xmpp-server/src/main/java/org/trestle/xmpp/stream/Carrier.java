@@ -38,6 +38,9 @@ interface Carrier {
     /** Something without a meaning, so that a connection that is gone is noticed. */
     void keepAlive();
 
+    /** See {@link XmppStream#flush}. */
+    default void flush() {}
+
     /**
      * The error, when there is one, and the end of our stream. What the peer sends is taken from now on, whoever has stopped it:
      * its end is awaited.

@@ -195,6 +195,11 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     }
 
     @Override
+    public void flush() {
+        output.flushGathered();
+    }
+
+    @Override
     public void keepAlive() {
         output.xml(" ");
     }
@@ -203,11 +208,6 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     public void end(@Nullable StreamError error) {
         inflow.untilTheEnd();
         output.xml((error == null ? "" : StreamText.error(error)) + StreamText.END);
-        output.flushGathered();
-    }
-
-    /** Sends what was said so far, before the pipeline changes. */
-    void flush() {
         output.flushGathered();
     }
 

@@ -170,6 +170,11 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
 
     /** White space is no frame; each browser answers this one by itself (RFC 7395 3.8). */
     @Override
+    public void flush() {
+        output.flushGathered();
+    }
+
+    @Override
     public void keepAlive() {
         output.flushGathered();
         context().writeAndFlush(new PingWebSocketFrame());

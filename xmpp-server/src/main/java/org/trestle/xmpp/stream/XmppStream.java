@@ -55,6 +55,9 @@ public interface XmppStream {
     /** Sends a white space, so that a connection that is gone is noticed, and whoever is in between keeps it open. */
     void keepAlive();
 
+    /** What was sent need not wait for the end of this turn of the loop. */
+    default void flush() {}
+
     /**
      * Ends the stream: sends the error when there is one, then the end of the stream, waits a bounded time for the end of
      * the peer's, and closes the connection. {@link StreamListener#closed()} follows.

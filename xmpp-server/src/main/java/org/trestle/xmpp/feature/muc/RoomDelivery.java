@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.Run.Reader;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
@@ -31,6 +32,9 @@ final class RoomDelivery {
     /** In a crowd others come at the same time: all are told of them together. */
     private static final int CROWD_MILLIS = 20;
 
+    /** Events of one {@link Run}: others on its loop wait for it. */
+    private static final int LONGEST = 32;
+
     /** What one event becomes for each receiver. */
     interface Line {
         @Nullable
@@ -46,10 +50,9 @@ final class RoomDelivery {
         WITH_OTHERS
     }
 
-    private record Reader(Occupant who, Endpoint endpoint) {}
-
     /** Those {@code of} a room's occupants who are connected {@code here}, and those whose sessions are {@code kept} here. */
-    private record Audience(Collection<Occupant> of, Map<EventLoop, List<Reader>> here, List<Occupant> kept) {}
+    private record Audience(
+            Collection<Occupant> of, long changes, Map<EventLoop, List<Reader>> here, List<Occupant> kept) {}
 
     private final Endpoints endpoints;
     private final RouteHooks hooks;
@@ -63,20 +66,21 @@ final class RoomDelivery {
 
     private int place;
 
-    /** That of the event before, while the log has brought nothing else since. */
+    /** That of the event before. */
     private @Nullable Audience last;
+
+    /** Those for that audience that may still grow. */
+    private final Map<EventLoop, Run> runs = new LinkedHashMap<>();
 
     RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
         this.endpoints = endpoints;
         this.hooks = hooks;
         this.pace = pace;
+        endpoints.logOrder((loop, task) -> plan(loop, task, When.NOW));
     }
 
     /** The events that follow stand there in the log. */
     void entry(long version) {
-        if (version != entry + 1) {
-            last = null; // a session may have moved in between
-        }
         entry = version;
         place = 0;
     }
@@ -87,7 +91,7 @@ final class RoomDelivery {
 
     /** Nothing more comes for now. */
     void settled() {
-        last = null;
+        endRuns();
         waiting.forEach(loop -> pace.plan(loop, PERIOD));
         waiting.clear();
     }
@@ -98,8 +102,16 @@ final class RoomDelivery {
 
     void all(LiveRoom live, Line line, When when) {
         Audience audience = audience(live.occupants());
-        audience.here.forEach((loop, readers) ->
-                plan(loop, task(readers, line), when == When.SOON && readers.size() < MANY ? When.NOW : when));
+        audience.here.forEach((loop, readers) -> {
+            if (when != When.SOON || readers.size() < MANY) {
+                plan(loop, new Run(readers, hooks).add(line, entry, place), when);
+            } else if (runs.computeIfAbsent(loop, first -> new Run(readers, hooks))
+                            .add(line, entry, place)
+                            .size()
+                    == LONGEST) {
+                endRun(loop);
+            }
+        });
         for (Occupant each : audience.kept) {
             keep(each, line.to(each), place);
         }
@@ -108,10 +120,12 @@ final class RoomDelivery {
     @SuppressWarnings("ReferenceEquality") // a room has another collection after each change
     private Audience audience(Collection<Occupant> occupants) {
         Audience known = last;
-        if (known != null && known.of == occupants) {
+        long changes = endpoints.changes();
+        if (known != null && known.of == occupants && known.changes == changes) {
             return known;
         }
-        Audience found = new Audience(occupants, new LinkedHashMap<>(), new ArrayList<>());
+        endRuns();
+        Audience found = new Audience(occupants, changes, new LinkedHashMap<>(), new ArrayList<>());
         for (Occupant each : occupants) {
             Endpoint here = endpoints.get(each.session());
             if (here != null) {
@@ -126,58 +140,46 @@ final class RoomDelivery {
         return found;
     }
 
-    /** Who gets what is decided now, while the room is as the log says. */
-    private Runnable task(List<Reader> readers, Line line) {
-        long at = entry;
-        int from = place;
-        Stanza[] stanzas = new Stanza[readers.size()];
-        for (int i = 0; i < stanzas.length; i++) {
-            stanzas[i] = line.to(readers.get(i).who);
-        }
-        return () -> {
-            for (int i = 0; i < stanzas.length; i++) {
-                give(readers.get(i).endpoint, stanzas[i], at, from);
-            }
-        };
-    }
-
     /** Whether he is connected to this node, or this node goes on with his session when his own one dies. */
     boolean isTold(Occupant who) {
         return endpoints.get(who.session()) != null || endpoints.absent().keeps(who.session());
     }
 
     void tell(Occupant who, List<Stanza> all, When when) {
-        long at = entry;
-        int from = place;
+
         Endpoint here = endpoints.get(who.session());
         if (here == null) {
             for (int i = 0; i < all.size(); i++) {
-                keep(who, all.get(i), from + i);
+                keep(who, all.get(i), place + i);
             }
             return;
         }
-        Runnable task = () -> {
-            for (int i = 0; i < all.size(); i++) {
-                give(here, all.get(i), at, from + i);
-            }
-        };
-        plan(here.loop(), task, when);
+        Run run = new Run(List.of(new Reader(who, here)), hooks);
+        for (int i = 0; i < all.size(); i++) {
+            Stanza stanza = all.get(i);
+            run.add(to -> stanza, entry, place + i);
+        }
+        plan(here.loop(), run, when);
     }
 
     private void plan(EventLoop loop, Runnable task, When when) {
-        switch (when) {
-            case NOW -> pace.now(loop, task);
-            case SOON -> {
-                pace.add(loop, task);
-                waiting.add(loop);
-            }
-            case WITH_OTHERS -> pace.within(loop, CROWD_MILLIS, task);
+        endRun(loop);
+        if (when == When.WITH_OTHERS) {
+            pace.within(loop, CROWD_MILLIS, task);
+        } else {
+            pace.now(loop, task);
         }
     }
 
-    private void give(Endpoint endpoint, @Nullable Stanza stanza, long at, int from) {
-        if (stanza != null && hooks.screened(stanza, null) == null) {
-            endpoint.tell(stanza, at, from);
+    private void endRuns() {
+        List.copyOf(runs.keySet()).forEach(this::endRun);
+    }
+
+    private void endRun(EventLoop loop) {
+        Run run = runs.remove(loop);
+        if (run != null) {
+            pace.add(loop, run, run.size());
+            waiting.add(loop);
         }
     }
 

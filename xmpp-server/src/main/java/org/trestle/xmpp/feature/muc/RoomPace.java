@@ -42,9 +42,14 @@ final class RoomPace {
 
     /** Behind all that was added for this loop before, when its turn comes: somebody has to plan it. */
     void add(EventLoop loop, Runnable task) {
+        add(loop, task, 1);
+    }
+
+    /** The same for one that does the work of {@code count}. */
+    void add(EventLoop loop, Runnable task, int count) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
-        turn.added.incrementAndGet();
+        turn.added.addAndGet(count);
     }
 
     /**

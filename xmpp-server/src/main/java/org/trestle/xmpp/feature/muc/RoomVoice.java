@@ -49,7 +49,6 @@ final class RoomVoice {
         this.history = new RoomHistory(book);
         this.endpoints = endpoints;
         this.delivery = new RoomDelivery(endpoints, hooks, pace);
-        endpoints.logOrder(pace::now);
     }
 
     void tell(LiveRoom live, Row row) {

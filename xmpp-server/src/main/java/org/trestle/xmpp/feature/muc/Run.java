@@ -1,0 +1,58 @@
+package org.trestle.xmpp.feature.muc;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Events in a row for the same readers on one event loop. Each reader gets all of them before the next one's turn, while his connection
+ * is in the processor's cache. Filled on the thread that applies the log, then run on that loop.
+ */
+final class Run implements Runnable {
+    record Reader(Occupant who, Endpoint endpoint) {}
+
+    /** @param stanzas one for each reader; null for who is not told */
+    private record Event(@Nullable Stanza[] stanzas, long entry, int place) {}
+
+    private final List<Reader> readers;
+    private final RouteHooks hooks;
+    private final List<Event> events = new ArrayList<>();
+
+    Run(List<Reader> readers, RouteHooks hooks) {
+        this.readers = readers;
+        this.hooks = hooks;
+    }
+
+    /** Who gets what is decided now, while the room is as the log says at this place. */
+    Run add(RoomDelivery.Line line, long entry, int place) {
+        Stanza[] stanzas = new Stanza[readers.size()];
+        for (int i = 0; i < stanzas.length; i++) {
+            stanzas[i] = line.to(readers.get(i).who);
+        }
+        events.add(new Event(stanzas, entry, place));
+        return this;
+    }
+
+    int size() {
+        return events.size();
+    }
+
+    @Override
+    public void run() {
+        for (int i = 0; i < readers.size(); i++) {
+            Endpoint reader = readers.get(i).endpoint;
+            for (Event event : events) {
+                Stanza stanza = event.stanzas[i];
+                if (stanza != null && hooks.screened(stanza, null) == null) {
+                    reader.tell(stanza, event.entry, event.place);
+                }
+            }
+            if (events.size() >= RoomPace.ENOUGH) {
+                reader.stream().flush(); // the next one has the same buffer then
+            }
+        }
+    }
+}
