@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * same time wait for one of them.
  */
 final class LastRelease {
-    static final String COMMIT = "e5dff6b";
+    static final String COMMIT = "a753528";
 
     private static final Path SOURCES =
             NodeProcess.DISTRIBUTION.resolveSibling("released-" + COMMIT).normalize();
