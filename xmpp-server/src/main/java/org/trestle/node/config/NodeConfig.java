@@ -1,10 +1,12 @@
 package org.trestle.node.config;
 
+import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Optional;
@@ -119,7 +121,16 @@ public record NodeConfig(
         try {
             return InetAddress.getLocalHost().getHostName();
         } catch (UnknownHostException unresolvable) {
-            return Optional.ofNullable(System.getenv("HOSTNAME")).orElse("localhost");
+            return Optional.ofNullable(System.getenv("HOSTNAME")).orElseGet(NodeConfig::kernelName);
+        }
+    }
+
+    /** Services have no HOSTNAME, and nodes tell their answers apart by their names. */
+    private static String kernelName() {
+        try {
+            return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0);
+        } catch (IOException notLinux) {
+            return "localhost";
         }
     }
 
