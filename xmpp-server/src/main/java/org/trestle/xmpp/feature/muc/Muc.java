@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -20,7 +21,7 @@ final class Muc {
     static final String ADMIN = NAMESPACE + "#admin";
     static final String OWNER = NAMESPACE + "#owner";
     static final String STANZA_ID = "urn:xmpp:sid:0";
-    static final String OCCUPANT_ID = "urn:xmpp:occupant-id:0";
+
     static final String DELAY = "urn:xmpp:delay";
 
     private Muc() {}
@@ -42,7 +43,7 @@ final class Muc {
             boolean own = child.is("x", NAMESPACE)
                     || child.is("x", USER)
                     || child.is("stanza-id", STANZA_ID)
-                    || child.is("occupant-id", OCCUPANT_ID)
+                    || child.is("occupant-id", OccupantIds.NAMESPACE)
                     || (room != null && isOf(room, child));
             if (!own) {
                 kept.add(child);
@@ -81,10 +82,6 @@ final class Muc {
                 .attribute("from", room.toString())
                 .attribute("stamp", Instant.ofEpochMilli(at).toString())
                 .build();
-    }
-
-    static Element occupantId(String id) {
-        return Element.of("occupant-id", OCCUPANT_ID).attribute("id", id).build();
     }
 
     /** {@code x} with what the room says of somebody, and why. */

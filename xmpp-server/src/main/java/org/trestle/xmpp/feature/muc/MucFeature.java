@@ -9,6 +9,7 @@ import org.trestle.xmpp.feature.Description;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.session.Source;
@@ -32,7 +33,7 @@ public final class MucFeature implements Feature {
 
     @Override
     public List<FeatureInfo> implemented() {
-        return List.of(info(), new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1"));
+        return List.of(info(), OccupantIds.INFO);
     }
 
     @Override

@@ -1,21 +1,16 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.nio.charset.StandardCharsets;
-import java.security.InvalidKeyException;
-import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -101,16 +96,8 @@ record Room(
                         == 1;
     }
 
-    /** XEP-0421: the same for all sessions of an account in this room, and tells nothing of it. */
     String idOf(Jid who) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(salt.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
-            byte[] id = mac.doFinal(who.bare().toString().getBytes(StandardCharsets.UTF_8));
-            return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
-        } catch (NoSuchAlgorithmException | InvalidKeyException missing) {
-            throw new IllegalStateException("this Java runtime lacks HmacSHA256", missing);
-        }
+        return OccupantIds.of(salt, who);
     }
 
     /** Nobody can guess it, and it tells nothing of the ids of occupants. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
@@ -54,7 +55,7 @@ final class RoomHistory {
                 .attribute("id", id)
                 .build());
         if (!said.occupant().isEmpty()) {
-            added.add(Muc.occupantId(said.occupant()));
+            added.add(OccupantIds.element(said.occupant()));
         }
         added.addAll(List.of(more));
         return new Message(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -28,7 +29,7 @@ final class RoomInfo {
                 ITEMS,
                 Muc.NAMESPACE,
                 Muc.NAMESPACE + "#stable_id",
-                Muc.OCCUPANT_ID,
+                OccupantIds.NAMESPACE,
                 Page.NAMESPACE,
                 "urn:xmpp:ping"));
         features.addAll(more);
@@ -73,7 +74,7 @@ final class RoomInfo {
                 ITEMS,
                 Muc.NAMESPACE,
                 Muc.STANZA_ID,
-                Muc.OCCUPANT_ID,
+                OccupantIds.NAMESPACE,
                 Muc.NAMESPACE + "#stable_id",
                 Registration.TYPE,
                 "urn:xmpp:ping",

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
@@ -69,7 +70,7 @@ public final class RoomQuery {
 
     /** The asker's (XEP-0421). */
     public Element occupantId() throws Refused {
-        return Muc.occupantId(known().idOf(asker()));
+        return OccupantIds.element(known().idOf(asker()));
     }
 
     private Room known() throws Refused {

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Message;
@@ -62,7 +63,7 @@ final class RoomTalk {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             book.put(change, live, sender, sender.version()); // only while he is what he is now
-            byte[] later = Muc.with(content, Muc.occupantId(said.occupant()), Muc.delay(live.address(), now))
+            byte[] later = Muc.with(content, OccupantIds.element(said.occupant()), Muc.delay(live.address(), now))
                     .bytes();
             book.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
             book.tell(change, live, List.of(said), origin); // newcomers get the last one, behind what was said
@@ -116,7 +117,7 @@ final class RoomTalk {
                 .toList();
         Refused.when(receivers.isEmpty(), Condition.ITEM_NOT_FOUND, "nobody in this room has this name");
         Payload content = Muc.with(
-                Muc.cleaned(message), Element.of("x", Muc.USER).build(), Muc.occupantId(room.idOf(sender.jid())));
+                Muc.cleaned(message), Element.of("x", Muc.USER).build(), OccupantIds.element(room.idOf(sender.jid())));
         for (Occupant each : receivers) {
             switchboard.route(
                     new Message(

@@ -16,6 +16,7 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Reason;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.feature.muc.RoomEvent.Went;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
@@ -245,7 +246,7 @@ final class RoomVoice {
 
     private static Faces.Face face(LiveRoom live, Room room, Occupant who) {
         Affiliation affiliation = room.affiliation(who.jid());
-        Element id = Muc.occupantId(room.idOf(who.jid()));
+        Element id = OccupantIds.element(room.idOf(who.jid()));
         Payload[] seen = new Payload[2];
         for (int i = 0; i < seen.length; i++) {
             Element item = item(who, affiliation, i == 0, Reason.NONE, ITSELF);
@@ -315,7 +316,7 @@ final class RoomVoice {
             Presence.Type type) {
         boolean open = room != null && room.config().open();
         FullJid from = live.of(who.nick());
-        Element id = room == null ? null : Muc.occupantId(room.idOf(who.jid()));
+        Element id = room == null ? null : OccupantIds.element(room.idOf(who.jid()));
         Map<List<Boolean>, Payload> made = new LinkedHashMap<>();
         RoomRules rules = book.rules(live);
         return to -> {

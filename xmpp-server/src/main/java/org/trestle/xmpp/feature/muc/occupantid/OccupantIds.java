@@ -1,0 +1,37 @@
+package org.trestle.xmpp.feature.muc.occupantid;
+
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidKeyException;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.Base64;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+
+/** XEP-0421. */
+public final class OccupantIds {
+    public static final String NAMESPACE = "urn:xmpp:occupant-id:0";
+    public static final FeatureInfo INFO =
+            new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1");
+
+    private OccupantIds() {}
+
+    /** The same for all sessions of an account in the room that has this salt, and tells nothing of it. */
+    public static String of(String salt, Jid who) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(salt.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            byte[] id = mac.doFinal(who.bare().toString().getBytes(StandardCharsets.UTF_8));
+            return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
+        } catch (NoSuchAlgorithmException | InvalidKeyException missing) {
+            throw new IllegalStateException("this Java runtime lacks HmacSHA256", missing);
+        }
+    }
+
+    public static Element element(String id) {
+        return Element.of("occupant-id", NAMESPACE).attribute("id", id).build();
+    }
+}
