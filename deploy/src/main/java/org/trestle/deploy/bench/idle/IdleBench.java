@@ -20,6 +20,9 @@ public final class IdleBench {
     private static final double READY_SECONDS = 3;
     private static final long MIB = 1 << 20;
 
+    /** A node that has just started still compiles, on processors that it would not share with the next one in real life. */
+    private static final int APART_SECONDS = 10;
+
     private static final String USAGE = """
             usage: deploy/bench idle [OPTION]...
               --warm-up N   seconds before it is measured (default 180)
@@ -69,7 +72,7 @@ public final class IdleBench {
 
     private static String measured(Path distribution, Path scratch, Options options) throws IOException {
         try (QuietCluster cluster = QuietCluster.form(distribution, scratch)) {
-            List<Duration> ready = cluster.restart();
+
             pause(options.warmUp);
             List<Cost> before = cluster.costs();
             long begun = System.nanoTime();
@@ -82,7 +85,8 @@ public final class IdleBench {
                 double percent = 100 * (after.get(i).cpuMicros() - before.get(i).cpuMicros()) / micros;
                 double most = i == leader ? LEADER_PERCENT : OTHER_PERCENT;
                 long memory = after.get(i).memoryBytes() / MIB;
-                double seconds = ready.get(i).toMillis() / 1000.0;
+                pause(APART_SECONDS);
+                double seconds = cluster.restart(i).toMillis() / 1000.0;
                 rows.add(String.format(
                         Locale.ROOT,
                         "| %s | **%.1f %%** | %.1f %%: %s | **%d MiB** | %d MiB: %s | **%.1f s** | %.0f s: %s |%n",
@@ -104,7 +108,7 @@ public final class IdleBench {
 
             `deploy/bench idle`. Three nodes as they are installed, on one machine with %d processors, %d s after their start; processor time \
             is user and system time over %d s, in per cent of one processor. Ready is the time from the start of the program until it serves \
-            in its cluster. The load of the machine was %s at the end: what else it does makes each of these numbers greater.
+            in its cluster, when one after the other is started again afterwards, %d s apart. The load of the machine was %s at the end: what else it does makes each of these numbers greater.
 
             | | processor | at most | memory | at most | ready after | at most |
             |---|---|---|---|---|---|---|
@@ -112,6 +116,7 @@ public final class IdleBench {
                     Runtime.getRuntime().availableProcessors(),
                     options.warmUp,
                     options.seconds,
+                    APART_SECONDS,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     String.join("", rows));
         }

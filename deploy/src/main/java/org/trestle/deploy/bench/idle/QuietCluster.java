@@ -61,26 +61,25 @@ final class QuietCluster implements AutoCloseable {
             }
             type(i, "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
+        for (int i = 0; i < nodes.size(); i++) {
+            restart(i); // as members, like every start but the first
+        }
     }
 
-    /** Stops and starts one after the other; how long each took from its start until it served. */
-    List<Duration> restart() throws IOException {
-        List<Duration> ready = new ArrayList<>();
-        for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).stop();
-            Path log = log(i);
-            long seen = ready(log);
-            long begun = System.nanoTime();
-            start(i);
-            while (ready(log) == seen) {
-                if (System.nanoTime() - begun > PATIENCE.toNanos()) {
-                    throw new IOException("node " + i + " is not ready; see " + log);
-                }
-                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+    /** Stops a node and starts it; how long it took from its start until it served. */
+    Duration restart(int node) throws IOException {
+        nodes.get(node).stop();
+        Path log = log(node);
+        long seen = ready(log);
+        long begun = System.nanoTime();
+        start(node);
+        while (ready(log) == seen) {
+            if (System.nanoTime() - begun > PATIENCE.toNanos()) {
+                throw new IOException("node " + node + " is not ready; see " + log);
             }
-            ready.add(Duration.ofNanos(System.nanoTime() - begun));
+            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
         }
-        return ready;
+        return Duration.ofNanos(System.nanoTime() - begun);
     }
 
     private static long ready(Path log) throws IOException {
