@@ -43,7 +43,9 @@ final class Pace extends RaftServiceManager {
     static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
         Field place = field(RaftContext.class, "stateMachine");
         Object idle = place.get(raft);
-        ((RaftLogReader) field(RaftServiceManager.class, "reader").get(idle)).close();
+        Field reader = field(RaftServiceManager.class, "reader");
+        ((RaftLogReader) reader.get(idle)).close();
+        reader.set(idle, null); // with its buffer
         // It looks every ten seconds whether to take a snapshot, unless one is under way.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext machine =

@@ -199,6 +199,8 @@ final class QuickLog extends RaftLog {
             Indexed<RaftLogEntry> entry = recent.get(place());
             if (entry == null) {
                 entry = files().next();
+            } else {
+                close(); // it has caught up, and the files' reader has a buffer of more than a mebibyte
             }
             last = entry;
             next = entry.index() + 1;

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 final class RecentEntries {
     private static final int BYTES = 1 << 20;
 
+    /** The signs of life of an idle cluster take five times their bytes. */
+    static final int ENTRIES = 1024;
+
     private final ArrayDeque<Indexed<RaftLogEntry>> entries = new ArrayDeque<>();
     private long bytes;
 
@@ -19,7 +22,7 @@ final class RecentEntries {
         }
         entries.add(entry);
         bytes += entry.size();
-        while (bytes > BYTES) {
+        while (bytes > BYTES || entries.size() > ENTRIES) {
             bytes -= entries.remove().size();
         }
     }

@@ -65,4 +65,11 @@ class RecentEntriesTest {
         Indexed<RaftLogEntry> found = recent.get(wanted);
         return found == null ? 0 : found.index();
     }
+
+    @Test
+    void soTheyDoWhenTheyAreTooMany() {
+        add(1, RecentEntries.ENTRIES + 1, 30);
+        assertNull(recent.get(1));
+        assertEquals(2, index(2));
+    }
 }
