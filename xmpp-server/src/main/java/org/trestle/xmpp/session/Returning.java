@@ -20,7 +20,6 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.ResumeResult;
-import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
@@ -127,7 +126,7 @@ final class Returning implements Directory.Listener {
         session.awaitCopy();
         Coming now = new Coming(session, new CompletableFuture<>());
         if (coming.putIfAbsent(session.id(), now) != null) {
-            return CompletableFuture.completedFuture(notNow());
+            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         endpoints.expect(session.id(), true);
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
@@ -152,7 +151,7 @@ final class Returning implements Directory.Listener {
     private ResumeResult failed(ClientSession session, @Nullable Throwable why) {
         sessions.context().meters().notResumed();
         if (endpoints.get(session.id()) != session) {
-            return why == null ? none() : notNow();
+            return why == null ? none() : new ResumeResult.NotNow();
         }
         LOG.info(
                 "session={} ends: the node that knew it has not handed it over: {}",
@@ -160,13 +159,6 @@ final class Returning implements Directory.Listener {
                 String.valueOf(why));
         session.closed();
         return none();
-    }
-
-    /** A client that is told that there is no such session gives it up, although another node may go on with it. */
-    static ResumeResult notNow() {
-        return new ResumeResult.Broken(StreamError.of(
-                StreamError.Condition.SYSTEM_SHUTDOWN,
-                "this node cannot take the session over now; resume it with another one"));
     }
 
     private static FullJid jid(Binding binding) {

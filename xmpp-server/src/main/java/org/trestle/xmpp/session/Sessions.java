@@ -211,7 +211,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
                 && (elsewhere.waiting() || !elsewhere.node().equals(cluster.self()))) {
             return accepting()
                     ? returning.resume(stream, elsewhere, handled)
-                    : CompletableFuture.completedFuture(Returning.notNow());
+                    : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         context.meters().notResumed();
         return CompletableFuture.completedFuture(

@@ -267,6 +267,8 @@ final class ClientProtocol implements Protocol {
             stream.open(resumed.listener(), () -> acknowledgements.resumed(previous, resumed.handled()));
         } else if (result instanceof ResumeResult.Failed failed) {
             acknowledgements.failed(failed.condition(), failed.handled());
+        } else if (result instanceof ResumeResult.NotNow) {
+            stream.later(stream::drop);
         } else {
             stream.close(
                     result instanceof ResumeResult.Broken broken

@@ -22,4 +22,10 @@ public sealed interface ResumeResult {
 
     /** The client claims what cannot be: the stream ends. */
     record Broken(StreamError error) implements ResumeResult {}
+
+    /**
+     * This node cannot take it over now, and another one may. The connection is closed without a word: after a refusal or an error clients
+     * give their session up.
+     */
+    record NotNow() implements ResumeResult {}
 }

@@ -445,7 +445,7 @@ final class HeirsTest extends ThreeHeirs {
         for (boolean serving : List.of(false, true)) {
             lonely.serving = serving;
             Peer fresh = new Peer(cluster.loop(), BareJid.of("alice@trestle.test"));
-            assertInstanceOf(ResumeResult.Broken.class, alice.resume(lonely, fresh, id, 0));
+            assertInstanceOf(ResumeResult.NotNow.class, alice.resume(lonely, fresh, id, 0));
         }
 
         cluster.log().cut(lonely.id, false);
