@@ -44,9 +44,6 @@ final class Resumption implements StreamManagement {
     private int outages;
     private Timers.@Nullable Timer end;
 
-    /** By its sender's session and number, which say later whether it was there before. */
-    private record Early(Unacknowledged.Sent sent, String sender, int number) {}
-
     Resumption(ClientSession session, SessionContext context) {
         this.session = session;
         this.context = context;
@@ -261,9 +258,9 @@ final class Resumption implements StreamManagement {
         report.restore(copy);
         List<Early> waiting = early == null ? List.of() : early;
         early = null;
-        for (Early each : waiting) {
-            if (each.number == 0 || report.isNew(each.sender, each.number)) {
-                unacknowledged.add(each.sent);
+        for (Early each : Early.inOrder(waiting)) {
+            if (each.number() == 0 || report.isNew(each.sender(), each.number())) {
+                unacknowledged.add(each.sent());
             }
         }
         report.from("", 0);
@@ -366,7 +363,7 @@ final class Resumption implements StreamManagement {
         report.end();
         List<Unacknowledged.Sent> left = new ArrayList<>(unacknowledged.drain());
         if (early != null) {
-            early.forEach(each -> left.add(each.sent));
+            early.forEach(each -> left.add(each.sent()));
         }
         return left;
     }

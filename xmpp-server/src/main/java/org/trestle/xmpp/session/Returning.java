@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +39,9 @@ final class Returning implements Directory.Listener {
 
     private static final Duration LOOK = Duration.ofMillis(50);
     private static final Duration ASK = Duration.ofMillis(250);
+
+    /** A node that lives sends on what others sent there before they knew of the move: that is waited for, and sorted in. */
+    private static final int STRAGGLERS_MILLIS = 150;
 
     /** A session that is about to be here. */
     private record Coming(ClientSession session, CompletableFuture<SessionCopy> copy) {}
@@ -269,10 +273,14 @@ final class Returning implements Directory.Listener {
             sessions.begun(now.session);
             sessions.context().switchboard().arrived(after);
             copies.fetch(before.node(), after.session()).whenComplete((copy, failed) -> {
-                if (failed == null) {
+                if (failed != null) {
+                    now.copy.completeExceptionally(failed);
+                } else if (before.waiting()) {
                     now.copy.complete(copy);
                 } else {
-                    now.copy.completeExceptionally(failed);
+                    now.session
+                            .loop()
+                            .schedule(() -> now.copy.complete(copy), STRAGGLERS_MILLIS, TimeUnit.MILLISECONDS);
                 }
             });
         }

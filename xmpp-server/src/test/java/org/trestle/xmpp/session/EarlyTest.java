@@ -1,0 +1,32 @@
+package org.trestle.xmpp.session;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.stanza.Message;
+
+final class EarlyTest {
+    private static Early of(String sender, int number) {
+        return new Early(Unacknowledged.Sent.fromLog(Message.of(Message.Type.CHAT, null, null)), sender, number);
+    }
+
+    @Test
+    void whatCameALongerWayGoesBeforeLaterOnesOfItsSender() {
+        assertEquals(
+                List.of(
+                        of("a", 5),
+                        of("", 0),
+                        of("b", Integer.MAX_VALUE),
+                        of("a", 6),
+                        of("b", Integer.MIN_VALUE),
+                        of("a", 7)),
+                Early.inOrder(List.of(
+                        of("a", 7),
+                        of("", 0),
+                        of("b", Integer.MIN_VALUE),
+                        of("a", 5),
+                        of("b", Integer.MAX_VALUE),
+                        of("a", 6))));
+    }
+}
