@@ -12,6 +12,12 @@ import org.trestle.cluster.log.LogTuning;
 final class Patience {
     /** A leader that lasts so long has brought calm. */
     static final Duration CALM = Duration.ofSeconds(10);
+    /**
+     * A leader that was heard within the configured time-out for so long has not gone because that is too short. Time-outs that grew with
+     * each such failure would soon be longer than the lease, and the next one would fence all nodes.
+     */
+    private static final Duration QUICK = Duration.ofMillis(1500);
+
     /** Time-outs grow to this many times what is configured. */
     private static final int MOST = 8;
 
@@ -22,6 +28,8 @@ final class Patience {
     private long term;
     private long since;
     private boolean calm = true;
+    private long quickSince;
+    private boolean wasQuick;
     /** Elections in a row without calm; the first one is chance: a split vote, or a leader that was handed over. */
     private int fruitless;
 
@@ -47,7 +55,9 @@ final class Patience {
      */
     void look(RaftContext raft, long now, long silence) {
         if (raft.getTerm() != term) {
-            fruitless = calm ? 0 : Math.min(fruitless + 1, MOST_DOUBLINGS + 1);
+            fruitless = calm ? 0 : Math.min(fruitless + (wasQuick ? 0 : 1), MOST_DOUBLINGS + 1);
+            wasQuick = false;
+            quickSince = now;
             calm = false;
             term = raft.getTerm();
             since = now;
@@ -58,6 +68,10 @@ final class Patience {
             calm = fruitless == 0;
             since = now;
         }
+        if (silence >= tuning.election().toNanos()) {
+            quickSince = now;
+        }
+        wasQuick |= now - quickSince >= QUICK.toNanos();
         factor = factor(fruitless);
         raft.setElectionTimeout(election(fruitless));
     }

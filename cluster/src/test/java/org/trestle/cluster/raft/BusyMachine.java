@@ -111,4 +111,25 @@ public final class BusyMachine {
             cluster.alive().forEach(cluster::kill);
         }
     }
+
+    /** One leader after the other is cut off, five seconds apart. Returns after how many milliseconds the last one is replaced. */
+    public static long replacedAgain(long seed, Path directory) {
+        BusyMachine machine = new BusyMachine(seed, directory);
+        EngineCluster cluster = machine.cluster;
+        try {
+            cluster.form();
+            long since = 0;
+            for (int i = 0; i < 6; i++) {
+                cluster.network.heal();
+                cluster.timers.advance(Duration.ofSeconds(5));
+                Node old = machine.leader(null);
+                since = cluster.timers.nanos();
+                cluster.nodes.values().forEach(other -> cluster.network.cut(old.id, other.id));
+                machine.leader(old);
+            }
+            return Duration.ofNanos(cluster.timers.nanos() - since).toMillis();
+        } finally {
+            cluster.alive().forEach(cluster::kill);
+        }
+    }
 }

@@ -59,4 +59,11 @@ final class BusyMachineTest {
             assertTrue(millis < 1400, "seed " + seed + ": " + millis + " ms");
         }
     }
+
+    @Test
+    void leadersThatFailOnAQuickMachineMakeNobodyPatient() throws Exception {
+        long millis = (long)
+                machine.getMethod("replacedAgain", long.class, Path.class).invoke(null, 1L, directory);
+        assertTrue(millis < 1300, millis + " ms");
+    }
 }
