@@ -184,7 +184,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
             });
         } else if (!before.waiting() && endpoints.get(session) instanceof ClientSession here) {
             endpoints.inLogOrder(here, () -> {
-                SessionCopy copy = here.copy(false);
+                SessionCopy copy = here.copy();
                 here.giveAway();
                 give(move, copy);
             });

@@ -238,7 +238,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     @Override
     public void whole(ClientSession session) {
         ByteBuf out = word(session).writeByte(CopyKeeper.WHOLE);
-        session.copy(true).write(out);
+        session.copy().write(out);
     }
 
     @Override

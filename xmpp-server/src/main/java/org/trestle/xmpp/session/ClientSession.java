@@ -309,9 +309,9 @@ public final class ClientSession extends Endpoint {
         }
     }
 
-    /** All that another node needs to go on with it; {@code alone}: when this one is no more. On the loop. */
-    public SessionCopy copy(boolean alone) {
-        return resumption.copy(alone);
+    /** All that another node needs to go on with it. On the loop. */
+    public SessionCopy copy() {
+        return resumption.copy();
     }
 
     /** Nothing more is told of it: the cluster has given this node up, or soon does. On the loop. */

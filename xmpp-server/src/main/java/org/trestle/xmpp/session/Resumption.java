@@ -272,9 +272,9 @@ final class Resumption implements StreamManagement {
         }
     }
 
-    /** All that another node needs to go on; {@code alone}: when this one is no more. */
-    SessionCopy copy(boolean alone) {
-        SessionCopy copy = report.copy(alone ? taken.had() : handled(), unacknowledged.acknowledged());
+    /** All that another node needs to go on. What others have not had yet the client sends again: later ones would overtake it. */
+    SessionCopy copy() {
+        SessionCopy copy = report.copy(taken.had(), unacknowledged.acknowledged());
         unacknowledged.all().forEach(copy::add);
         copy.add(context.switchboard().presentTo(session));
         return copy;

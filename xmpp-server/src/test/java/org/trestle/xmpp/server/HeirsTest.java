@@ -453,4 +453,14 @@ final class HeirsTest extends ThreeHeirs {
         cluster.settle();
         resumed(alice, 1, id, 0, 0).expectMessage("1");
     }
+
+    @Test
+    void aLiveNodeDoesNotAcknowledgeWhatIsStillOnItsWay() throws Exception {
+        String id = enabled(alice);
+        cluster.node(0).unheard = true;
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        resumed(alice, 2, id, 0, 0).chat(bob.jid, "1").chat(bob.jid, "2");
+        bob.expectMessage("2");
+    }
 }
