@@ -11,7 +11,7 @@ import org.trestle.deploy.bench.Workload;
 final class RoomTraffic implements Workload<XmppContender> {
     private static final int PEOPLE = 200;
     private static final int WINDOW = 10;
-    private static final int WARM_MINUTES = 3;
+    private static final int WARM_MINUTES = 2;
     private static final double AIM = 2;
     private static final double SHARE = 0.25;
 

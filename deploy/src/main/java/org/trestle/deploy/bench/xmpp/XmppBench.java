@@ -29,7 +29,7 @@ public final class XmppBench {
             and without limits on rates. Memory is what is resident, measured once. On two nodes the senders are on one \
             and the receivers on the other, and the cost is that of both. When everybody logs in at once, all fetch their \
             rosters and send presence; what is counted ends when each has seen the presence of all contacts, and comes \
-            after rehearsals, which go on until they get no cheaper (60 s at most). In a room one talks, with ten messages under way, after three minutes of warm-up; who enters is told of everybody, and \
+            after rehearsals, which go on until they get no cheaper (60 s at most). In a room one talks, with ten messages under way, after two minutes of warm-up; who enters is told of everybody, and \
             everybody of him, which is rehearsed too; on three nodes the people are spread over them. An empty cell: not meant to be \
             measured. The last column says what this server should need at most.""";
 
