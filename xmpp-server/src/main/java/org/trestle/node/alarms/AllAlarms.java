@@ -56,9 +56,10 @@ public final class AllAlarms {
     }
 
     private List<Seen> merged(Map<String, List<List<String>>> rows) {
-        String self = cluster.status().peers().stream()
+        List<Peer> peers = cluster.status().peers();
+        String self = peers.stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
-                .map(Peer::name)
+                .map(peer -> Everyone.name(peer, peers))
                 .findFirst()
                 .orElse("");
         List<Seen> all = new ArrayList<>();

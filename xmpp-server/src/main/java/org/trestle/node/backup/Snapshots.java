@@ -105,14 +105,16 @@ public final class Snapshots {
         Map<String, List<List<String>>> answers =
                 Await.done(everyone.ask(FILES, "all"), Await.CHANGE).rows();
         List<Contents.Member> members = new ArrayList<>();
-        for (Peer peer : cluster.status().peers()) {
-            List<List<String>> rows = answers.get(peer.name());
+        List<Peer> peers = cluster.status().peers();
+        for (Peer peer : peers) {
+            String node = Everyone.name(peer, peers);
+            List<List<String>> rows = answers.get(node);
             Map<String, byte[]> files = new LinkedHashMap<>();
             if (rows != null) {
                 rows.forEach(row -> files.put(row.get(0), Base64.getDecoder().decode(row.get(1))));
             }
             members.add(new Contents.Member(
-                    peer.name(), peer.cluster().toString(), peer.client().toString(), rows == null ? null : files));
+                    node, peer.cluster().toString(), peer.client().toString(), rows == null ? null : files));
         }
         return members;
     }

@@ -26,7 +26,7 @@ public final class Everyone {
     /**
      * What was answered.
      *
-     * @param rows by the names of the nodes, in the order of the members
+     * @param rows by the {@linkplain #name names} of the nodes, in the order of the members
      * @param silent the names of those that did not answer, or are of a version that does not know the question
      */
     public record Answers(Map<String, List<List<String>>> rows, List<String> silent) {}
@@ -62,6 +62,14 @@ public final class Everyone {
                                 .thenApply(TextRows::encode));
     }
 
+    /** With its id where another machine has the same name, as copies of one image do: no answer takes the place of another. */
+    public static String name(Peer member, List<Peer> members) {
+        boolean shared = members.stream()
+                .anyMatch(other ->
+                        other.name().equals(member.name()) && !other.cluster().equals(member.cluster()));
+        return shared ? member.name() + "-" + member.id().value() : member.name();
+    }
+
     public CompletionStage<Answers> ask(String subject) {
         return ask(subject, "");
     }
@@ -73,14 +81,14 @@ public final class Everyone {
             CompletionStage<Optional<List<List<String>>>> one =
                     one(member, subject, question).thenApply(Optional::of).exceptionally(silent -> Optional.empty());
             all = all.thenCombine(one, (rows, answer) -> {
-                answer.ifPresent(told -> rows.put(member.name(), told));
+                answer.ifPresent(told -> rows.put(name(member, members), told));
                 return rows;
             });
         }
         return all.thenApply(rows -> new Answers(
                 rows,
                 members.stream()
-                        .map(Peer::name)
+                        .map(member -> name(member, members))
                         .filter(name -> !rows.containsKey(name))
                         .toList()));
     }

@@ -90,11 +90,20 @@ public final class Watch implements AutoCloseable {
     CompletionStage<List<NodeLoad>> loads() {
         return everyone.ask(LOAD).thenApply(answers -> {
             answers.rows().forEach((node, rows) -> known.put(node, Load.of(rows)));
-            List<String> members =
-                    cluster.status().peers().stream().map(Peer::name).toList();
-            known.keySet().retainAll(members);
+            List<Peer> members = cluster.status().peers();
+            known.keySet()
+                    .retainAll(members.stream()
+                            .map(member -> Everyone.name(member, members))
+                            .toList());
             return members.stream()
-                    .map(node -> new NodeLoad(node, answers.rows().containsKey(node), known.get(node), delays.to(node)))
+                    .map(member -> {
+                        String node = Everyone.name(member, members);
+                        return new NodeLoad(
+                                member.name(),
+                                answers.rows().containsKey(node),
+                                known.get(node),
+                                delays.to(member.name()));
+                    })
                     .toList();
         });
     }

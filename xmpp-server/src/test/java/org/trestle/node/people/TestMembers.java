@@ -4,6 +4,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
@@ -21,11 +22,15 @@ public final class TestMembers {
     }
 
     public static Cluster cluster(NodeId self, Questions questions, NodeId... members) {
+        return named(number -> "node" + number, self, questions, members);
+    }
+
+    static Cluster named(IntFunction<String> names, NodeId self, Questions questions, NodeId... members) {
         List<ClusterStatus.Peer> peers = new ArrayList<>();
         for (NodeId member : members) {
             int number = peers.size() + 1;
             NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
-            peers.add(new ClusterStatus.Peer(member, "node" + number, address, address, true, true, Duration.ZERO));
+            peers.add(new ClusterStatus.Peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
         }
         ClusterStatus status = new ClusterStatus(self, true, Role.FOLLOWER, 4, self, null, null, 9, peers);
         return (Cluster) Proxy.newProxyInstance(
