@@ -15,6 +15,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.net.ServerTls;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.logs.Logs;
 import org.trestle.node.shell.Typed;
@@ -115,6 +116,9 @@ public final class Main {
             return ServiceManager.wrongConfiguration();
         }
         Logs.set(config.node().log());
+        if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
+            System.setProperty("io.netty.handler.ssl.noOpenSsl", "true"); // between nodes, too
+        }
         return run(config, err);
     }
 

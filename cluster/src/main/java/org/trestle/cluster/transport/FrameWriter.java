@@ -15,12 +15,16 @@ final class FrameWriter {
     private static final int COPIED = 8 << 10;
 
     private static final int BATCH = 32 << 10;
+    private static final int LEAST = 1 << 10;
 
     private final Channel channel;
     private final int limit;
     private final TransportMeters meters;
     private @Nullable ByteBuf batch;
     private boolean scheduled;
+
+    /** The next turn brings about as much as the last: a buffer that grows is copied each time. */
+    private int expected = LEAST;
 
     FrameWriter(Channel channel, int limit, TransportMeters meters) {
         this.channel = channel;
@@ -61,8 +65,7 @@ final class FrameWriter {
         }
         ByteBuf current = batch;
         if (current == null) {
-            // On the heap: Java's TLS would copy a direct buffer first.
-            current = channel.alloc().heapBuffer(1024);
+            current = PeerTls.buffer(channel.alloc(), expected);
             batch = current;
         }
         return current;
@@ -72,6 +75,7 @@ final class FrameWriter {
         ByteBuf full = batch;
         if (full != null) {
             batch = null;
+            expected = Math.min(BATCH, full.readableBytes() + LEAST);
             channel.write(full);
         }
     }

@@ -1,5 +1,12 @@
 package org.trestle.cluster.transport;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.cert.CertificateException;
@@ -11,6 +18,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
@@ -27,8 +35,8 @@ final class PeerTls {
     private final TransportIdentity identity;
     private final PeerTrust trust;
     private final TlsCredential credential;
-    private final SSLContext context;
-    private final SSLContext invited;
+    private final SslContext dialling;
+    private final SslContext accepting;
 
     PeerTls(TransportIdentity identity, Supplier<Instant> now) {
         this.identity = identity;
@@ -47,8 +55,26 @@ final class PeerTls {
             }
         }
         this.credential = new TlsCredential(identity.key(), chain);
-        this.context = context(credential, trust);
-        this.invited = context(credential, PinnedTrust.of(nobody -> false));
+        this.dialling = forNodes(SslContextBuilder.forClient().keyManager(credential.keys()));
+        this.accepting = forNodes(SslContextBuilder.forServer(credential.keys()).clientAuth(ClientAuth.REQUIRE));
+    }
+
+    /** BoringSSL where it loads: Java's own is slow until it is compiled, which is just when a node opens all its links. */
+    private SslContext forNodes(SslContextBuilder builder) {
+        try {
+            return builder.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+                    .protocols("TLSv1.3")
+                    .trustManager(trust)
+                    .endpointIdentificationAlgorithm(null)
+                    .build();
+        } catch (SSLException impossible) {
+            throw new IllegalStateException("both have TLS 1.3", impossible);
+        }
+    }
+
+    /** A buffer of the kind that is encrypted without being copied first. */
+    static ByteBuf buffer(ByteBufAllocator allocator, int bytes) {
+        return OpenSsl.isAvailable() ? allocator.directBuffer(bytes) : allocator.heapBuffer(bytes);
     }
 
     static SSLContext context(@Nullable TlsCredential credential, X509ExtendedTrustManager trust) {
@@ -76,21 +102,19 @@ final class PeerTls {
         return credential;
     }
 
-    /** For a connection that this node dials. Without a host, so that Java keeps no session to resume. */
+    /** For a connection that this node dials. Without a host, so that no session is kept to resume. */
     SSLEngine client() {
-        return engine(context, true);
+        return dialling.newEngine(ByteBufAllocator.DEFAULT);
     }
 
     /** For a connection that this node accepts: without a certificate of the cluster the handshake fails. */
     SSLEngine server() {
-        SSLEngine engine = engine(context, false);
-        engine.setNeedClientAuth(true);
-        return engine;
+        return accepting.newEngine(ByteBufAllocator.DEFAULT);
     }
 
     /** Shows this node's certificate and asks for none. */
     SSLContext forInvited() {
-        return invited;
+        return context(credential, PinnedTrust.of(nobody -> false));
     }
 
     /** What ties a proof to the server that showed {@code certificate}. */
