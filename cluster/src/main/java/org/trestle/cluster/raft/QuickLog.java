@@ -25,12 +25,14 @@ final class QuickLog extends RaftLog {
     private final Field current;
     private final RecentEntries recent = new RecentEntries();
     private final Writer writer;
+    private final QuietSegments quiet;
 
     private QuickLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal) throws ReflectiveOperationException {
         super(journal, true);
         this.raft = raft;
         this.journal = journal;
         this.writer = new Writer();
+        this.quiet = new QuietSegments(journal);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
@@ -104,6 +106,7 @@ final class QuickLog extends RaftLog {
         @Override
         @SuppressWarnings("unchecked") // only read
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
+            quiet.before(entry);
             Indexed<T> written = super.append(entry);
             recent.add((Indexed<RaftLogEntry>) written);
             return written;

@@ -471,4 +471,23 @@ final class AtomixGuardsTest {
         bytes[0] = 2;
         assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
     }
+
+    @Test
+    void aLogInWhichNothingHappensIsReplacedLongBeforeItsFileIsFull() {
+        AtomixEngine.Options lively =
+                new AtomixEngine.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
+        try (Nodes nodes = new Nodes(directory, () -> new AtomixEngine(lively), Tally::new, Nodes.TUNING).form(3)) {
+            for (int i = 0; i < QuietSegments.ENTRIES; i++) {
+                Nodes.submit(nodes.get(0), i + "-", 1);
+            }
+            nodes.await(
+                    "the first files are gone",
+                    Nodes.SOON,
+                    () -> nodes.all.stream().noneMatch(node -> Files.exists(node.directory.resolve("raft-1.log"))));
+            nodes.all.forEach(Node::kill);
+            nodes.all.forEach(Node::restart);
+            Nodes.submit(nodes.leader(), "end-", 1);
+            assertEquals(QuietSegments.ENTRIES + 1, nodes.agree());
+        }
+    }
 }

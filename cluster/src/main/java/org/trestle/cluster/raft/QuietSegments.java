@@ -1,0 +1,72 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.storage.log.entry.KeepAliveEntry;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.StorageException;
+import io.atomix.storage.journal.JournalSegment;
+import io.atomix.storage.journal.SegmentedJournal;
+import io.atomix.storage.journal.SegmentedJournalWriter;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+
+/**
+ * Ends a segment early while nothing happens. Atomix takes a snapshot only of segments that have ended, and the signs of life of an idle
+ * cluster fill one in weeks: each start would apply them all again. On the Raft thread.
+ */
+final class QuietSegments {
+    /** Three idle nodes write so many in three hours. */
+    static final int ENTRIES = 1_000;
+
+    /** So many signs of life in a row, and nothing else. */
+    private static final int QUIET = 10;
+
+    private final SegmentedJournal<RaftLogEntry> journal;
+    private final Field segment = QuickLog.field(SegmentedJournalWriter.class, "currentSegment");
+    private final Field writer = QuickLog.field(SegmentedJournalWriter.class, "currentWriter");
+    private final Method next = method(SegmentedJournal.class, "getNextSegment");
+    private final Method acquire = method(JournalSegment.class, "acquire");
+    private final Method release = method(JournalSegment.class, "release");
+    private int signs;
+
+    QuietSegments(SegmentedJournal<RaftLogEntry> journal) throws ReflectiveOperationException {
+        this.journal = journal;
+    }
+
+    private static Method method(Class<?> type, String name) throws NoSuchMethodException {
+        Method method = type.getDeclaredMethod(name);
+        method.setAccessible(true);
+        return method;
+    }
+
+    /** This one is appended next. */
+    void before(RaftLogEntry entry) {
+        signs = entry instanceof KeepAliveEntry ? signs + 1 : 0;
+        if (signs < QUIET) {
+            return;
+        }
+        signs = 0;
+        try {
+            endWhenLong(journal.writer());
+        } catch (InvocationTargetException failed) {
+            throw failed.getCause() instanceof StorageException disk ? disk : new StorageException(failed);
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** As when it is full. */
+    private void endWhenLong(SegmentedJournalWriter<RaftLogEntry> log)
+            throws IllegalAccessException, InvocationTargetException {
+        JournalSegment<?> old = (JournalSegment<?>) segment.get(log);
+        if (log.getNextIndex() - old.index() < ENTRIES) {
+            return;
+        }
+        log.flush();
+        JournalSegment<?> fresh = (JournalSegment<?>) next.invoke(journal);
+        acquire.invoke(fresh);
+        segment.set(log, fresh);
+        writer.set(log, fresh.writer());
+        release.invoke(old);
+    }
+}
