@@ -414,6 +414,8 @@
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:cast,deprecation,divzero,empty,fallthrough,finally,overrides,rawtypes,removal,static,unchecked,varargs</arg>
             <arg>-Werror</arg>
+            <!-- Otherwise each start of a program makes classes for each place where texts are joined. -->
+            <arg>-XDstringConcat=inline</arg>
             <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:DefaultLocale:WARN</arg>
           </compilerArgs>
           <annotationProcessorPaths>

@@ -104,6 +104,7 @@ public final class ServerTls {
                 // again.
                 : SslContextBuilder.forServer(new OpenSslCachingX509KeyManagerFactory(new OneKeyManager(keys)));
         return builder.sslProvider(chosen)
+                .trustManager(new AskedForOnly(List.of())) // or all authorities of the machine are read, for nothing
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);
     }
