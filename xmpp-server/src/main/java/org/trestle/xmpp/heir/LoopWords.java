@@ -23,6 +23,8 @@ final class LoopWords {
     /** More goes out at once. */
     private static final int MUCH = 32 << 10;
 
+    private static final int LEAST = 1 << 10;
+
     private final EventLoop loop;
     private final NodeBus bus;
     private final Supplier<@Nullable Heir> heir;
@@ -32,6 +34,9 @@ final class LoopWords {
     private @Nullable ByteBuf batch;
     private boolean planned;
     private boolean awaited;
+
+    /** The next turn brings about as much as the last: a buffer that grows is copied each time. */
+    private int expected = LEAST;
 
     /** {@code refused}: the heir has not been told something, and does not know everything any more. */
     LoopWords(EventLoop loop, NodeBus bus, Unconfirmed unconfirmed, Supplier<@Nullable Heir> heir, Runnable refused) {
@@ -59,7 +64,7 @@ final class LoopWords {
     private ByteBuf batch() {
         ByteBuf out = batch;
         if (out == null) {
-            out = frame();
+            out = frame(expected);
             batch = out;
         }
         plan();
@@ -101,13 +106,13 @@ final class LoopWords {
     void whenHeard(Runnable task) {
         flush();
         Heir to = heir.get();
-        if (to != null && bus.sendUrgently(to.node(), frame(), task) == NodeBus.Verdict.UNREACHABLE) {
+        if (to != null && bus.sendUrgently(to.node(), frame(LEAST), task) == NodeBus.Verdict.UNREACHABLE) {
             refused.run();
         }
     }
 
-    private static ByteBuf frame() {
-        return ByteBufAllocator.DEFAULT.buffer(1024).writeByte(FRAME);
+    private static ByteBuf frame(int bytes) {
+        return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FRAME);
     }
 
     private void flush() {
@@ -132,6 +137,7 @@ final class LoopWords {
             out.release();
             return;
         }
+        expected = Math.min(MUCH, out.readableBytes()) + LEAST;
         long count = unconfirmed.count();
         boolean urgent = awaited;
         awaited = false;

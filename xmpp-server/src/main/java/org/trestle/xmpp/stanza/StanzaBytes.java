@@ -1,7 +1,6 @@
 package org.trestle.xmpp.stanza;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
@@ -91,9 +90,10 @@ public final class StanzaBytes {
     }
 
     public static void text(ByteBuf out, String text) {
-        int length = ByteBufUtil.utf8Bytes(text);
-        number(out, length);
-        ByteBufUtil.reserveAndWriteUtf8(out, text, length);
+        // Java copies plain text in one piece, where the buffer would look at each character twice.
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        number(out, bytes.length);
+        out.writeBytes(bytes);
     }
 
     public static String text(ByteBuf in) {
