@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,12 +24,41 @@ public record Cost(long cpuMicros, long memoryBytes) {
         long cpu = 0;
         long memory = 0;
         for (long process : processes) {
-            String stat = Files.readString(Path.of("/proc/" + process + "/stat"));
-            // The second field is the program's name in parentheses, which may contain anything.
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-            cpu += (Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[SYSTEM_TIME])) * TICK_MICROS;
+            String[] fields = fields(Files.readString(Path.of("/proc/" + process + "/stat")));
+            cpu += micros(fields);
             memory += Long.parseLong(fields[RESIDENT]) * PAGE;
         }
         return new Cost(cpu, memory);
+    }
+
+    /** The time of their living threads that have {@code name} in the first 15 characters of theirs. */
+    public static long threadMicros(List<Long> processes, String name) throws IOException {
+        long cpu = 0;
+        for (long process : processes) {
+            try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + process + "/task"))) {
+                for (Path thread : threads) {
+                    cpu += threadMicros(thread, name);
+                }
+            }
+        }
+        return cpu;
+    }
+
+    private static long threadMicros(Path thread, String name) {
+        try {
+            String stat = Files.readString(thread.resolve("stat"));
+            return stat.contains(name) ? micros(fields(stat)) : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
+    }
+
+    /** Those behind the second, which is the program's name in parentheses and may contain anything. */
+    private static String[] fields(String stat) {
+        return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+    }
+
+    private static long micros(String[] fields) {
+        return (Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[SYSTEM_TIME])) * TICK_MICROS;
     }
 }

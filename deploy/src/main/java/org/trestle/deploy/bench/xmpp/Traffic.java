@@ -94,6 +94,7 @@ final class Traffic implements Workload<XmppContender> {
             List<Lane> lanes = lanes(load, server);
             on(load, () -> lanes.forEach(Lane::open));
             after(load, seconds.warm());
+            Compilers.await(load, server.processes());
             long before = on(load, lanes);
             Cost start = Cost.of(server.processes());
             long from = System.nanoTime();

@@ -24,7 +24,8 @@ public final class XmppBench {
 
     private static final String PREFACE = """
             `deploy/bench xmpp`. %s, one server after the other and each started afresh; %s s a workload, after 20 s of warm-up in the \
-            first and 5 s in the others. 50 pairs, a window of 10 messages, 64 bytes each. Load and server share %s cores, \
+            first and 5 s in the others; between pairs it goes on until Java's compilers take less than 3 %% (80 s more at most). \
+            50 pairs, a window of 10 messages, 64 bytes each. Load and server share %s cores, \
             so the rates are those of both together. Prosody and ejabberd are Debian's packages with their usual modules \
             and without limits on rates. Memory is what is resident, measured once. On two nodes the senders are on one \
             and the receivers on the other, and the cost is that of both. When everybody logs in at once, all fetch their \

@@ -1,0 +1,34 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.List;
+import org.trestle.deploy.bench.Cost;
+
+/** Java's compilers work once, not for each message; those of three nodes on two busy cores take a minute for it. */
+final class Compilers {
+    private static final int LOOK_SECONDS = 4;
+    private static final int MOST_SECONDS = 80;
+    private static final double QUIET_SHARE = 0.03;
+
+    private Compilers() {}
+
+    /** Lets the load go on until they are nearly done; no time passes for a server that has none. */
+    static void await(XmppLoad load, List<Long> processes) throws IOException {
+        for (int seconds = 0; seconds < MOST_SECONDS; seconds += LOOK_SECONDS) {
+            long compiling = micros(processes);
+            if (compiling == 0) {
+                return;
+            }
+            long all = Cost.of(processes).cpuMicros();
+            Traffic.after(load, LOOK_SECONDS);
+            if (micros(processes) - compiling
+                    < QUIET_SHARE * (Cost.of(processes).cpuMicros() - all)) {
+                return;
+            }
+        }
+    }
+
+    private static long micros(List<Long> processes) throws IOException {
+        return Cost.threadMicros(processes, "CompilerThre");
+    }
+}
