@@ -35,7 +35,7 @@ final class RoomDelivery {
     /** Events of one {@link Run}: others on its loop wait for it. */
     private static final int LONGEST = 32;
 
-    /** What one event becomes for each receiver. */
+    /** What one event becomes for each receiver; what is the same for all may leave out his address. */
     interface Line {
         @Nullable
         Stanza to(Occupant receiver);
@@ -113,7 +113,7 @@ final class RoomDelivery {
             }
         });
         for (Occupant each : audience.kept) {
-            keep(each, line.to(each), place);
+            keep(each, Run.addressed(line.to(each), each), place);
         }
     }
 

@@ -111,7 +111,7 @@ final class RoomVoice {
         delivery.all(
                 live,
                 to -> who == null || to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
-                        ? message.withTo(to.jid())
+                        ? message
                         : null,
                 When.SOON);
         if (rules.areMeetings() && RoomTalk.isSubject(message)) {

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -36,6 +37,11 @@ final class Run implements Runnable {
         return this;
     }
 
+    /** Late, because what one processor has made the other one has to fetch. */
+    static @Nullable Stanza addressed(@Nullable Stanza stanza, Occupant who) {
+        return stanza instanceof Message message && message.to() == null ? message.withTo(who.jid()) : stanza;
+    }
+
     int size() {
         return events.size();
     }
@@ -44,8 +50,9 @@ final class Run implements Runnable {
     public void run() {
         for (int i = 0; i < readers.size(); i++) {
             Endpoint reader = readers.get(i).endpoint;
+            Occupant who = readers.get(i).who;
             for (Event event : events) {
-                Stanza stanza = event.stanzas[i];
+                Stanza stanza = addressed(event.stanzas[i], who);
                 if (stanza != null && hooks.screened(stanza, null) == null) {
                     reader.tell(stanza, event.entry, event.place);
                 }
