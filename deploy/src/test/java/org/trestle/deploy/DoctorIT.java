@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 /** An operator who knows nothing asks three nodes what is wrong, breaks one thing after the other, and is told each time. */
 @Timeout(600)
 final class DoctorIT {
-    /** What is promised is five seconds; the machine of a test may stand still meanwhile. */
+    /** Until a cause shows; the machine of a test may stand still meanwhile. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final Closing closing = new Closing();
@@ -63,6 +63,15 @@ final class DoctorIT {
                         .contains(cause));
     }
 
+    /** At least once in {@link #PATIENCE}: a doctor that waits too long for those who are gone does so each time. */
+    private static void answersInTime(NodeProcess node) {
+        Await.untilTrue(PATIENCE, () -> "an answer within five seconds", () -> {
+            long begun = System.nanoTime();
+            ask(node, "xmpp", "doctor");
+            return System.nanoTime() - begun < Duration.ofSeconds(5).toNanos();
+        });
+    }
+
     @Test
     void eachCauseIsNamedFirst() throws Exception {
         NodeProcess node = cluster.node(1);
@@ -108,8 +117,10 @@ final class DoctorIT {
 
         cluster.node(2).kill();
         first(node, "the node node2 ");
+        answersInTime(node);
         cluster.node(3).kill();
         first(node, "this node hears no majority of its cluster and serves nobody: 1 of 3 nodes are up");
         assertEquals(1, ask(node, "xmpp", "doctor").exit());
+        answersInTime(node);
     }
 }
