@@ -353,8 +353,13 @@ final class Node implements AutoCloseable {
                         turn,
                         changes,
                         account -> accounts.standing(account).expiry() != null),
-                new NodeDrain(
-                        new NodeDrain.Parts(cluster, xmpp, turn, config.listen().component(), timers)),
+                new NodeDrain(new NodeDrain.Parts(
+                        cluster,
+                        xmpp,
+                        turn,
+                        config.listen().component(),
+                        config.listen().shared(),
+                        timers)),
                 new SupportCommands.Parts(
                         new Everyone(cluster),
                         watch,

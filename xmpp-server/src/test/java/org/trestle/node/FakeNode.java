@@ -395,7 +395,7 @@ final class FakeNode implements XmppControl, Membership {
                         turn,
                         changes,
                         account -> accounts.standing(account).expiry() != null),
-                new NodeDrain(new NodeDrain.Parts(cluster(), this, turn, 5223, new StoppedTime())),
+                new NodeDrain(new NodeDrain.Parts(cluster(), this, turn, 5223, 0, new StoppedTime())),
                 support,
                 syslog,
                 new FakeGround(() -> ground)));

@@ -45,8 +45,9 @@ public final class NodeDrain {
     private volatile @Nullable Subscription serving;
     private volatile boolean on;
 
-    /** What it empties, and the port of this node for components. */
-    public record Parts(Cluster cluster, XmppControl xmpp, TurnControl turn, int componentPort, Timers timers) {}
+    /** What it empties, and ports of this node. */
+    public record Parts(
+            Cluster cluster, XmppControl xmpp, TurnControl turn, int componentPort, int sharedPort, Timers timers) {}
 
     public NodeDrain(Parts parts) {
         this.parts = parts;
@@ -55,6 +56,7 @@ public final class NodeDrain {
                 parts.cluster(),
                 draining,
                 parts.componentPort(),
+                parts.sharedPort(),
                 () -> !on && parts.cluster().serving() && parts.xmpp().serving().running());
     }
 

@@ -20,21 +20,28 @@ final class Others implements Elsewhere {
     private final Cluster cluster;
     private final DrainingNodes draining;
     private final int componentPort;
+    private final int sharedPort;
     private final Everyone everyone;
     private volatile List<String> clients = List.of();
+    private volatile List<String> shared = List.of();
     private volatile List<String> components = List.of();
 
     /**
      * @param componentPort of this node: that of an older one, which does not tell its own, is taken to be the same
+     * @param sharedPort of this node; 0 when it has none
      * @param takes whether this node takes people
      */
-    Others(Cluster cluster, DrainingNodes draining, int componentPort, BooleanSupplier takes) {
+    Others(Cluster cluster, DrainingNodes draining, int componentPort, int sharedPort, BooleanSupplier takes) {
         this.cluster = cluster;
         this.draining = draining;
         this.componentPort = componentPort;
+        this.sharedPort = sharedPort;
         this.everyone = new Everyone(cluster);
         everyone.answer(
-                QUESTION, () -> takes.getAsBoolean() ? List.of(List.of(Integer.toString(componentPort))) : List.of());
+                QUESTION,
+                () -> takes.getAsBoolean()
+                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(sharedPort)))
+                        : List.of());
     }
 
     /** Asks them anew. */
@@ -45,14 +52,24 @@ final class Others implements Elsewhere {
     private void told(Answers answers) {
         List<String> forClients = new ArrayList<>();
         List<String> forComponents = new ArrayList<>();
-        for (Peer peer : cluster.status().peers()) {
-            Integer port = isOpen(peer) ? port(answers.rows().get(peer.name())) : null;
+        List<String> forShared = new ArrayList<>();
+        List<Peer> peers = cluster.status().peers();
+        for (Peer peer : peers) {
+            List<List<String>> told = answers.rows().get(Everyone.name(peer, peers));
+            Integer port = isOpen(peer) ? port(told) : null;
             if (port != null) {
                 forClients.add(peer.client().toString());
                 forComponents.add(new NodeAddress(peer.client().host(), port).toString());
+                int open = told == null || told.get(0).size() < 2
+                        ? 0
+                        : Integer.parseInt(told.get(0).get(1));
+                if (open != 0) {
+                    forShared.add(new NodeAddress(peer.client().host(), open).toString());
+                }
             }
         }
         clients = List.copyOf(forClients);
+        shared = List.copyOf(forShared.isEmpty() ? forClients : forShared);
         components = List.copyOf(forComponents);
     }
 
@@ -67,9 +84,10 @@ final class Others implements Elsewhere {
         return told.isEmpty() ? null : Integer.valueOf(told.get(0).get(0));
     }
 
+    /** Who came to the shared port may be behind a firewall that lets nothing else out. */
     @Override
-    public List<String> forClients() {
-        return clients;
+    public List<String> forClients(int port) {
+        return port != 0 && port == sharedPort ? shared : clients;
     }
 
     @Override

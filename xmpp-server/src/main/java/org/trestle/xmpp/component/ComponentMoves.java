@@ -109,6 +109,6 @@ public final class ComponentMoves {
                 .thenCompose(done -> cluster.tables().everywhere());
         known.whenComplete((done, failed) -> timers.after(
                 UNDER_WAY,
-                () -> connection.leave(referrals.leave(connection.stream().peer()))));
+                () -> connection.leave(referrals.leave(connection.stream().peer(), 0))));
     }
 }

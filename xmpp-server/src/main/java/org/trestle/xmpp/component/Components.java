@@ -87,7 +87,7 @@ public final class Components implements ComponentHost, AutoCloseable {
     @Override
     public @Nullable StreamError refusal(InetSocketAddress peer) {
         Referrals known = referrals;
-        return known == null ? null : known.refuse(peer);
+        return known == null ? null : known.refuse(peer, 0);
     }
 
     /** Takes no new connections, and says where to go; null takes them again. */

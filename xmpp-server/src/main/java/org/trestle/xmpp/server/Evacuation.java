@@ -48,7 +48,7 @@ final class Evacuation implements AutoCloseable {
         this.sessions = sessions;
         this.components = components;
         this.people = new Referrals(elsewhere::forClients);
-        Referrals bridges = new Referrals(elsewhere::forComponents);
+        Referrals bridges = new Referrals(port -> elsewhere.forComponents());
         this.moves = new ComponentMoves(cluster, endpoints, timers, bridges);
         sessions.refer(people);
         components.refer(bridges);
@@ -85,7 +85,10 @@ final class Evacuation implements AutoCloseable {
                 asked.put(session.id(), now);
             }
             if (since != null) {
-                session.leave(() -> people.leave(session.stream().peer()), now - since > PATIENCE.toNanos());
+                session.leave(
+                        () -> people.leave(
+                                session.stream().peer(), session.stream().port()),
+                        now - since > PATIENCE.toNanos());
             }
         }
     }

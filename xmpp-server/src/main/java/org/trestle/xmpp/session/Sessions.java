@@ -126,9 +126,9 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     @Override
-    public @Nullable StreamError turnedAway(InetSocketAddress peer) {
+    public @Nullable StreamError turnedAway(InetSocketAddress peer, int port) {
         Referrals known = referrals;
-        return known == null ? StreamHost.super.turnedAway(peer) : known.refuse(peer);
+        return known == null ? StreamHost.super.turnedAway(peer, port) : known.refuse(peer, port);
     }
 
     /** Takes nobody new, and says where to go; null takes clients again. */

@@ -291,6 +291,11 @@ final class CarriedStream implements XmppStream {
     }
 
     @Override
+    public int port() {
+        return carrier.port();
+    }
+
+    @Override
     public boolean secured() {
         return carrier.security().isSecured();
     }

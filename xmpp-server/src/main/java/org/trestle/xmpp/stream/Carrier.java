@@ -21,6 +21,11 @@ interface Carrier {
     /** The address that counts as the peer's. */
     InetSocketAddress peer();
 
+    /** See {@link XmppStream#port}. */
+    default int port() {
+        return 0;
+    }
+
     /** What protects the connection. */
     Security security();
 

@@ -103,7 +103,7 @@ final class ClientProtocol implements Protocol {
         if (!host.accepting()) {
             return StreamError.of(Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
         }
-        return host.turnedAway(stream.peer());
+        return host.turnedAway(stream.peer(), stream.port());
     }
 
     @Override

@@ -164,6 +164,11 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     }
 
     @Override
+    public int port() {
+        return context().channel().localAddress() instanceof InetSocketAddress own ? own.getPort() : 0;
+    }
+
+    @Override
     public Security security() {
         return security;
     }

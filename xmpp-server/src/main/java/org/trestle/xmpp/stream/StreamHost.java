@@ -25,8 +25,8 @@ public interface StreamHost {
     @Nullable
     String elsewhere();
 
-    /** Why somebody who comes from there is not taken, and where to go instead; null for who is welcome. */
-    default @Nullable StreamError turnedAway(InetSocketAddress peer) {
+    /** Why somebody who comes from there to this port is not taken, and where to go instead; null for who is welcome. */
+    default @Nullable StreamError turnedAway(InetSocketAddress peer, int port) {
         String elsewhere = elsewhere();
         return elsewhere == null ? null : StreamError.seeOtherHost(elsewhere, Referrals.WHY);
     }

@@ -21,6 +21,11 @@ public interface XmppStream {
     /** The address of the peer as we see it. */
     InetSocketAddress peer();
 
+    /** Ours, to which the peer has connected; 0 for the web, whose clients keep theirs when they are sent elsewhere. */
+    default int port() {
+        return 0;
+    }
+
     /** What the client's URL says, when it has one. */
     default WebQuery query() {
         return WebQuery.NONE;

@@ -24,7 +24,7 @@ final class EvacuationTest {
     private static final Duration STEP = Duration.ofMillis(250);
     private static final Elsewhere OTHERS = new Elsewhere() {
         @Override
-        public List<String> forClients() {
+        public List<String> forClients(int port) {
             return List.of("node2:5222", "node3:5222");
         }
 
@@ -200,13 +200,13 @@ final class EvacuationTest {
         assertNotNull(component);
         assertEquals("node2:5223", component.host());
         leaving.core.leave(null);
-        assertNull(leaving.core.sessions().turnedAway(one));
+        assertNull(leaving.core.sessions().turnedAway(one, 5222));
         assertNull(leaving.core.components().refusal(one));
         leaving.client("alice", "phone").expectNothing();
     }
 
     private StreamError turnedAway(InetSocketAddress peer) {
-        StreamError error = leaving.core.sessions().turnedAway(peer);
+        StreamError error = leaving.core.sessions().turnedAway(peer, 5222);
         assertNotNull(error);
         return error;
     }
