@@ -68,6 +68,11 @@ public final class Results {
         return facts.getOrDefault(name, "?");
     }
 
+    /** Whether there is such a fact. */
+    public boolean noted(String name) {
+        return facts.containsKey(name);
+    }
+
     Map<String, String> facts() {
         return facts;
     }

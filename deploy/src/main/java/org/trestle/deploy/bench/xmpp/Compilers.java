@@ -10,6 +10,10 @@ final class Compilers {
     private static final int MOST_SECONDS = 80;
     private static final double QUIET_SHARE = 0.03;
 
+    /** For the reader of the figures. */
+    static final String METHOD = "between pairs it goes on until Java's compilers take less than "
+            + Math.round(100 * QUIET_SHARE) + " % (" + MOST_SECONDS + " s more at most)";
+
     private Compilers() {}
 
     /** Lets the load go on until they are nearly done; no time passes for a server that has none. */

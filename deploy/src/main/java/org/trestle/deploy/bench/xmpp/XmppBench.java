@@ -21,10 +21,11 @@ public final class XmppBench {
     // What the reader is told of how it was measured.
     private static final String SECONDS = "seconds";
     private static final String CORES = "cores";
+    private static final String WARM_UP = "warm-up";
 
     private static final String PREFACE = """
             `deploy/bench xmpp`. %s, one server after the other and each started afresh; %s s a workload, after 20 s of warm-up in the \
-            first and 5 s in the others; between pairs it goes on until Java's compilers take less than 3 %% (80 s more at most). \
+            first and 5 s in the others%s. \
             50 pairs, a window of 10 messages, 64 bytes each. Load and server share %s cores, \
             so the rates are those of both together. Prosody and ejabberd are Debian's packages with their usual modules \
             and without limits on rates. Memory is what is resident, measured once. On two nodes the senders are on one \
@@ -104,8 +105,10 @@ public final class XmppBench {
 
     /** Table and picture, and the figures that they are made of. */
     static void write(Path directory, String name, Results results) throws IOException {
-        String preface =
-                PREFACE.formatted(Results.asWords(results.rounds(), true), results.fact(SECONDS), results.fact(CORES));
+        // Figures keep the method by which they were measured, whatever this program does by now.
+        String warmUp = results.noted(WARM_UP) ? "; " + results.fact(WARM_UP) : "";
+        String preface = PREFACE.formatted(
+                Results.asWords(results.rounds(), true), results.fact(SECONDS), warmUp, results.fact(CORES));
         Rounds.write(directory, name, TITLE, preface, results);
     }
 
@@ -143,6 +146,7 @@ public final class XmppBench {
                 workload -> !options.only.isEmpty() && options.only.stream().noneMatch(workload.title()::contains));
         Results results = new Rounds(System.out).run(servers, workloads, options.rounds);
         results.note(SECONDS, options.seconds);
+        results.note(WARM_UP, Compilers.METHOD);
         results.note(CORES, Runtime.getRuntime().availableProcessors());
         return results;
     }

@@ -5,26 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.xml.parsers.DocumentBuilderFactory;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Rounds;
 
 final class XmppBenchTest {
     private static final Path DOCS = Path.of("..", "docs", "bench");
 
-    @Test
-    void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(@TempDir Path directory) throws Exception {
-        Results results = Rounds.read(DOCS, "xmpp");
-        XmppBench.write(directory, "xmpp", results);
-        for (String file : new String[] {"xmpp.md", "xmpp.svg", "xmpp.tsv"}) {
+    @ParameterizedTest
+    @ValueSource(strings = {"xmpp", "websocket", "rooms", "resumable"})
+    void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(String name, @TempDir Path directory)
+            throws Exception {
+        Results results = Rounds.read(DOCS, name);
+        XmppBench.write(directory, name, results);
+        for (String file : new String[] {name + ".md", name + ".svg", name + ".tsv"}) {
             assertEquals(
                     Files.readString(DOCS.resolve(file)),
                     Files.readString(directory.resolve(file)),
-                    file + " is another: deploy/bench xmpp --redraw");
+                    file + " is another: deploy/bench xmpp --redraw --name " + name);
         }
         DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
-                .parse(directory.resolve("xmpp.svg").toFile());
+                .parse(directory.resolve(name + ".svg").toFile());
     }
 }
