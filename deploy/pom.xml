@@ -245,7 +245,8 @@
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
-            <trestle.fork>${surefire.forkNumber}</trestle.fork>
+            <!-- With one dollar Maven would replace it, by nothing, before the plugin sees it. -->
+            <trestle.fork>$${surefire.forkNumber}</trestle.fork>
             <trestle.distribution>${project.build.directory}/trestle</trestle.distribution>
             <trestle.jmods>${jmods}</trestle.jmods>
           </systemPropertyVariables>

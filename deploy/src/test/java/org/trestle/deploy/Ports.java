@@ -11,7 +11,7 @@ import java.util.Random;
 final class Ports {
     private static final int FIRST = 10_000;
     private static final int EACH = 2_000;
-    private static final int FORK = Integer.getInteger("trestle.fork", 1) % 5;
+    private static final int FORK = Integer.parseInt(System.getProperty("trestle.fork", "1")) % 5;
 
     private Ports() {}
 
