@@ -56,6 +56,7 @@ final class AtomixLog implements ReplicatedLog {
     private final Appends appends;
     private final Aside aside;
     private final HandOver handOver;
+    private final Ballot ballot;
     private final RaftHandler handler;
     private final DiskSpace space;
     private final CommitNews news;
@@ -119,7 +120,7 @@ final class AtomixLog implements ReplicatedLog {
                         readers),
                 timers);
         handOver = new HandOver(raft, link, clock, timers, aside);
-        Ballot ballot = new Ballot(raft, guards, clock, timers, abandoned, setting.tuning());
+        ballot = new Ballot(raft, guards, clock, timers, abandoned, setting.tuning());
         handler = new RaftHandler(
                 raft,
                 new RaftHandler.Parts(
@@ -217,6 +218,9 @@ final class AtomixLog implements ReplicatedLog {
 
     /** The leader is gone: asks for an election. On the Raft thread. */
     void elect() {
+        if (!aside.isOn()) {
+            ballot.stands();
+        }
         upkeep.election().fire();
     }
 

@@ -9,6 +9,8 @@ import io.atomix.protocols.raft.protocol.PollResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.journal.Indexed;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -32,6 +34,9 @@ final class Ballot {
 
     private final Predicate<MemberId> abandoned;
 
+    /** Until when those whose turn comes later wait for the election that this node has asked for. */
+    private long standsUntil;
+
     Ballot(
             RaftContext raft,
             Guards guards,
@@ -45,11 +50,22 @@ final class Ballot {
         this.timers = timers;
         this.brief = tuning.brief();
         this.abandoned = abandoned;
+        this.standsUntil = timers.nanos();
+    }
+
+    /** This node asks for an election in its {@linkplain LeaderLoss turn}. */
+    void stands() {
+        standsUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
     }
 
     CompletableFuture<PollResponse> poll(PollRequest request, boolean leaderRefused) {
         if (!isMember(request.candidate())) {
             return CompletableFuture.completedFuture(refusePoll());
+        }
+        if (comesLater(request)) {
+            CompletableFuture<PollResponse> later = new CompletableFuture<>();
+            look(() -> poll(request, leaderRefused).thenAccept(later::complete));
+            return later;
         }
         long patience = (leaderRefused ? brief : raft.getElectionTimeout()).toNanos();
         if (silence() >= patience || isLeaderGone()) {
@@ -64,6 +80,24 @@ final class Ballot {
         return later;
     }
 
+    /**
+     * Whether it has asked in its turn before it heard of this node's, as on a busy machine. With each other's support both would stand
+     * and share the votes. One that has more of the log is not kept waiting: it would not vote for this node.
+     */
+    private boolean comesLater(PollRequest request) {
+        Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
+        return timers.nanos() - standsUntil < 0
+                && raft.getLeader() == null
+                && request.candidate().id().compareTo(raft.getCluster().getMember().memberId().id()) > 0
+                && last != null
+                && request.lastLogTerm() <= last.entry().term()
+                && request.lastLogIndex() <= last.index();
+    }
+
+    private void look(Runnable again) {
+        timers.after(LOOK, () -> raft.getThreadContext().execute(again));
+    }
+
     /** Until the leader was silent for long enough, or this node has found itself that it is gone; or until {@code end}. */
     private void await(PollRequest request, long patience, long end, CompletableFuture<PollResponse> later) {
         if (silence() >= patience || isLeaderGone()) {
@@ -71,7 +105,7 @@ final class Ballot {
         } else if (timers.nanos() - end >= 0) {
             later.complete(refusePoll());
         } else {
-            timers.after(LOOK, () -> raft.getThreadContext().execute(() -> await(request, patience, end, later)));
+            look(() -> await(request, patience, end, later));
         }
     }
 

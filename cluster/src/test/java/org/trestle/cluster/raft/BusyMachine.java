@@ -89,6 +89,25 @@ public final class BusyMachine {
         }
     }
 
+    /** A leader is killed while each message takes longer than a follower's turn. Returns how many elections it takes to replace it. */
+    public static long electionsAfterAKill(long seed, Path directory) {
+        BusyMachine machine = new BusyMachine(seed, directory);
+        EngineCluster cluster = machine.cluster;
+        try {
+            cluster.form();
+            cluster.timers.advance(MINUTE);
+            Node old = machine.leader(null);
+            long term = machine.term();
+            cluster.network.latency(Duration.ofMillis(65), Duration.ofMillis(90));
+            cluster.kill(old);
+            machine.leader(old);
+            cluster.timers.advance(Duration.ofSeconds(2));
+            return machine.term() - term;
+        } finally {
+            cluster.alive().forEach(cluster::kill);
+        }
+    }
+
     /** The leader's line fills up. Returns the longest time for which one of the others knew of no quorum, in milliseconds. */
     public static long outOfTouch(long seed, Path directory) {
         BusyMachine machine = new BusyMachine(seed, directory);

@@ -1,5 +1,6 @@
 package org.trestle.cluster.raft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Method;
@@ -49,6 +50,16 @@ final class BusyMachineTest {
         assertTrue(killed.get(2) < 100 && cut.get(2) < 600, times);
         // Two may stand at once and share the votes: that costs one more election.
         assertTrue(killed.get(4) < 1200 && cut.get(4) < 1200, times);
+    }
+
+    @Test
+    void followersDoNotShareTheVotesWhenTheirTurnsOverlap() throws Exception {
+        Method elections = machine.getMethod("electionsAfterAKill", long.class, Path.class);
+        List<Object> counted = new ArrayList<>();
+        for (long seed = 1; seed <= 8; seed++) {
+            counted.add(elections.invoke(null, seed, directory.resolve("late" + seed)));
+        }
+        assertEquals(Collections.nCopies(8, 1L), counted);
     }
 
     @Test
