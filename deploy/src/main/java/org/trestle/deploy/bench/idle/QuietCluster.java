@@ -1,7 +1,6 @@
 package org.trestle.deploy.bench.idle;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +21,8 @@ final class QuietCluster implements AutoCloseable {
     private static final int WEB = 25443;
     private static final int TURN = 25478;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final String READY = "READY";
+    private static final String CONSOLE = "runs with its data in";
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
     private final Path distribution;
@@ -50,7 +51,7 @@ final class QuietCluster implements AutoCloseable {
             start(i);
         }
         for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).awaitPort(new InetSocketAddress(host(i), COMPONENTS));
+            await(i, CONSOLE, 0);
         }
         type(0, "domain", "idle.example");
         type(0, "cluster", "initialize");
@@ -69,22 +70,27 @@ final class QuietCluster implements AutoCloseable {
     /** Stops a node and starts it; how long it took from its start until it served. */
     Duration restart(int node) throws IOException {
         nodes.get(node).stop();
-        Path log = log(node);
-        long seen = ready(log);
+        long seen = count(node, READY);
         long begun = System.nanoTime();
         start(node);
-        while (ready(log) == seen) {
-            if (System.nanoTime() - begun > PATIENCE.toNanos()) {
-                throw new IOException("node " + node + " is not ready; see " + log);
-            }
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-        }
+        await(node, READY, seen);
         return Duration.ofNanos(System.nanoTime() - begun);
     }
 
-    private static long ready(Path log) throws IOException {
-        return Files.readAllLines(log).stream()
-                .filter(line -> line.contains("READY"))
+    /** Until its log has these words more often than {@code seen}. */
+    private void await(int node, String words, long seen) throws IOException {
+        long begun = System.nanoTime();
+        while (count(node, words) == seen) {
+            if (System.nanoTime() - begun > PATIENCE.toNanos()) {
+                throw new IOException("node " + node + " is not ready; see " + log(node));
+            }
+            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+        }
+    }
+
+    private long count(int node, String words) throws IOException {
+        return Files.readAllLines(log(node)).stream()
+                .filter(line -> line.contains(words))
                 .count();
     }
 
