@@ -84,7 +84,8 @@ public final class Durable {
         force(parent(directory));
     }
 
-    private static void force(Path directory) throws IOException {
+    /** The names of all files in it are on disk when this returns. */
+    public static void force(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

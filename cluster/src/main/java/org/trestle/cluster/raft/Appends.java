@@ -78,8 +78,8 @@ final class Appends {
 
     /** Atomix acknowledges entries before they are on disk, so a power failure could take them back. */
     private void keep(AppendRequest request, AppendResponse response) {
+        raft.getLogWriter().flush(); // the answer to a heartbeat tells of entries, too
         if (!request.entries().isEmpty()) {
-            raft.getLogWriter().flush();
             mark(raft.getLogWriter().getLastIndex());
         }
         matchedTerm = request.term();
@@ -87,7 +87,7 @@ final class Appends {
         apply();
     }
 
-    /** What is committed here has been flushed by Atomix. */
+    /** What is committed here has been flushed. */
     void markCommitted() {
         long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
         if (committed > synced.mark()) {

@@ -5,6 +5,7 @@ import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.utils.concurrent.Scheduled;
@@ -155,9 +156,18 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
+        if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
+            raft.getThreadContext().execute(this::flush); // while the followers do, and not after their answer
+        }
         return message instanceof PollRequest && aside.leavesIt(timers.nanos())
                 ? CompletableFuture.failedFuture(new IllegalStateException("left to the others"))
                 : link.send(to, message, answer);
+    }
+
+    private void flush() {
+        if (!closed) {
+            raft.getLogWriter().flush();
+        }
     }
 
     CompletableFuture<Void> start(Start start) {

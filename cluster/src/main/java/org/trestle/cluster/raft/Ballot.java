@@ -88,7 +88,11 @@ final class Ballot {
         Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
         return timers.nanos() - standsUntil < 0
                 && raft.getLeader() == null
-                && request.candidate().id().compareTo(raft.getCluster().getMember().memberId().id()) > 0
+                && request.candidate()
+                                .id()
+                                .compareTo(
+                                        raft.getCluster().getMember().memberId().id())
+                        > 0
                 && last != null
                 && request.lastLogTerm() <= last.entry().term()
                 && request.lastLogIndex() <= last.index();

@@ -26,21 +26,24 @@ final class QuickLog extends RaftLog {
     private final RecentEntries recent = new RecentEntries();
     private final Writer writer;
     private final QuietSegments quiet;
+    private final Flushes flushes;
 
-    private QuickLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal) throws ReflectiveOperationException {
-        super(journal, true);
+    private QuickLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal, Halt halt)
+            throws ReflectiveOperationException {
+        super(journal, false);
         this.raft = raft;
         this.journal = journal;
         this.writer = new Writer();
         this.quiet = new QuietSegments(journal);
+        this.flushes = new Flushes(journal, halt);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
     /** Takes the place of the log that Atomix has opened, before anybody has read or written it. */
     @SuppressWarnings("unchecked") // the fields' own types
-    static void set(RaftContext raft) throws ReflectiveOperationException {
+    static void set(RaftContext raft, Halt halt) throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
-        QuickLog log = new QuickLog(raft, (SegmentedJournal<RaftLogEntry>) journal);
+        QuickLog log = new QuickLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt);
         raft.getLogReader().close();
         field(RaftContext.class, "raftLog").set(raft, log);
         field(RaftContext.class, "logWriter").set(raft, log.writer);
@@ -107,6 +110,7 @@ final class QuickLog extends RaftLog {
         @SuppressWarnings("unchecked") // only read
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
             quiet.before(entry);
+            flushes.written();
             Indexed<T> written = super.append(entry);
             recent.add((Indexed<RaftLogEntry>) written);
             return written;
@@ -114,6 +118,7 @@ final class QuickLog extends RaftLog {
 
         @Override
         public void append(Indexed<RaftLogEntry> entry) {
+            flushes.written();
             super.append(entry);
             recent.add(entry);
         }
@@ -121,13 +126,20 @@ final class QuickLog extends RaftLog {
         @Override
         public void reset(long index) {
             recent.clear();
+            flushes.written();
             super.reset(index);
         }
 
         @Override
         public void truncate(long index) {
             recent.truncate(index);
+            flushes.written();
             super.truncate(index);
+        }
+
+        @Override
+        public void flush() {
+            flushes.flush();
         }
     }
 

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
 
-/** Opens Atomix on a directory that has been checked: plain files, flushed when they commit. */
+/** Opens Atomix on a directory that has been checked: plain files, flushed before anything in them counts as committed. */
 final class RaftOpening {
     private static final Logger LOG = LoggerFactory.getLogger(RaftOpening.class);
 
@@ -46,7 +46,6 @@ final class RaftOpening {
                     .withNamespace(RaftNamespaces.RAFT_STORAGE)
                     .withMaxSegmentSize(options.segmentBytes())
                     .withMaxEntrySize(options.entryBytes())
-                    .withFlushOnCommit(true)
                     .withDynamicCompaction(false)
                     .withFreeDiskBuffer(0.001)
                     .build();
@@ -62,6 +61,9 @@ final class RaftOpening {
 
                         @Override
                         public long setCommitIndex(long index) {
+                            if (index > getCommitIndex()) {
+                                getLogWriter().flush(); // a leader counts itself among those who have it
+                            }
                             long before = super.setCommitIndex(index);
                             if (index > before) {
                                 committed.run();
@@ -69,7 +71,7 @@ final class RaftOpening {
                             return before;
                         }
                     };
-            QuickLog.set(context);
+            QuickLog.set(context, options.halt());
             Pace.set(context, sessions);
             forgetCancelled(context.getThreadContext());
             context.setElectionTimeout(setting.tuning().election());

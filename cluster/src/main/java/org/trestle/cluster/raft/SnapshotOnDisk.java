@@ -20,6 +20,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.disk.Durable;
 import org.trestle.cluster.log.StateMachine;
 
 /**
@@ -145,6 +146,7 @@ final class SnapshotOnDisk extends Snapshot {
             channel.close();
             if (!files.has(index())) { // else Atomix deletes this one
                 file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
+                Durable.force(whole.resolveSibling(""));
             }
         } catch (IOException failure) {
             throw new StorageException(failure);

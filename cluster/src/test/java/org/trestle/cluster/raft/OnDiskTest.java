@@ -1,0 +1,85 @@
+package org.trestle.cluster.raft;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.log.Nodes;
+import org.trestle.cluster.log.Nodes.Node;
+import org.trestle.cluster.log.Tally;
+
+/** What a loss of power would leave, which no killed process shows: Java's flight recorder tells which files were forced to disk. */
+final class OnDiskTest {
+    private static final int COMMANDS = 20;
+
+    @TempDir
+    Path directory = Path.of("unset");
+
+    private Nodes nodes() {
+        AtomixEngine.Options options =
+                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null);
+        return new Nodes(directory, () -> new AtomixEngine(options), () -> new Tally(10), Nodes.TUNING);
+    }
+
+    private List<RecordedEvent> forced(Runnable work) throws IOException {
+        Path file = directory.resolve("forced.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            work.run();
+            recording.dump(file);
+        }
+        return RecordingFile.readAllEvents(file);
+    }
+
+    private static boolean isOfTheLog(RecordedEvent force, Node node) {
+        Path path = Path.of(force.getString("path"));
+        return path.startsWith(node.directory) && path.toString().endsWith(".log");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aMajorityHasEachCommandOnDiskAndTheLeaderIsOfIt(int members) throws IOException {
+        try (Nodes nodes = nodes().form(members)) {
+            Node leader = nodes.leader();
+            // With one follower away, the leader's own disk is needed for each entry.
+            nodes.others(leader).stream().findFirst().ifPresent(Node::kill);
+            List<RecordedEvent> forces = forced(() -> {
+                for (int i = 0; i < COMMANDS; i++) {
+                    Nodes.submit(leader, "word-" + i + "-", 1);
+                }
+            });
+            for (Node node : nodes.running()) {
+                long times =
+                        forces.stream().filter(each -> isOfTheLog(each, node)).count();
+                assertTrue(times >= COMMANDS, node.id + " has forced its log " + times + " times");
+                nodes.expect(times < 2 * COMMANDS, "once for each entry is enough: " + times);
+            }
+        }
+    }
+
+    @Test
+    void theNamesOfNewSegmentsAndSnapshotsAreOnDiskToo() throws IOException {
+        try (Nodes nodes = nodes().form(1)) {
+            Node lone = nodes.leader();
+            Nodes.submit(lone, "first-", 1);
+            AtomixLog log = (AtomixLog) lone.log();
+            Predicate<RecordedEvent> names = force -> log.directory().toString().equals(force.getString("path"));
+            assertTrue(
+                    forced(() -> Nodes.submit(lone, "x".repeat(400_000), 4)).stream()
+                            .anyMatch(names),
+                    "segments");
+            assertTrue(forced(() -> Nodes.get(log.compact())).stream().anyMatch(names), "the snapshot");
+        }
+    }
+}
