@@ -110,10 +110,12 @@ import org.trestle.node.web.join.OtherNodes;
 import org.trestle.node.web.login.Administrators;
 import org.trestle.node.web.login.Callers;
 import org.trestle.node.web.older.OlderRoute;
+import org.trestle.node.web.pages.PageFiles;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.node.xmpp.XmppOptions;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSwitch;
+import org.trestle.turn.net.TurnTls;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.session.DrainingNodes;
@@ -178,8 +180,13 @@ final class Node implements AutoCloseable {
         PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         started.push(new Step("metrics", metrics::close));
 
-        ClusterNode cluster = await(
-                ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics));
+        CompletionStage<ClusterNode> opening =
+                ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);
+        // Other threads read the log, which is a third of a start: meanwhile this one does what needs no cluster.
+        PageFiles pages = new PageFiles();
+        TurnTls.load();
+        Capabilities.described(); // for what Java has to load and link for all commands
+        ClusterNode cluster = await(opening);
         started.push(new Step("cluster", () -> await(cluster.close())));
 
         SecureRandom random = new SecureRandom();
@@ -420,7 +427,8 @@ final class Node implements AutoCloseable {
                         timers::now,
                         timers::nanos),
                 elsewhere,
-                new ChallengeRoute(challenges)));
+                new ChallengeRoute(challenges),
+                pages));
         // They serve what the others can do, and come after them.
         capabilities.add(new WebCapability(web));
         capabilities.add(new SharedService(new SharedService.Parts(

@@ -7,6 +7,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
+import java.lang.invoke.MethodHandles;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -59,6 +60,15 @@ public final class TurnTls {
         TurnTls made = new TurnTls(streams(keys), keys);
         made.dtls.set(0, context(keys));
         return made;
+    }
+
+    /** Loads now what the first one would wait for: netty reads all authorities of the machine, though none is asked. */
+    public static void load() {
+        try {
+            MethodHandles.lookup().ensureInitialized(JdkSslContext.class);
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException("it is public", impossible);
+        }
     }
 
     private static SSLContext context(KeyManager keys) throws GeneralSecurityException {

@@ -39,6 +39,7 @@ import org.trestle.node.web.join.OtherNodes;
 import org.trestle.node.web.login.Administrators;
 import org.trestle.node.web.login.LoginRoute;
 import org.trestle.node.web.older.OlderRoute;
+import org.trestle.node.web.pages.PageFiles;
 import org.trestle.node.web.pages.Pages;
 import org.trestle.node.web.pages.RelayAccess;
 import org.trestle.node.xmpp.XmppConfig;
@@ -84,7 +85,8 @@ public final class WebService {
             ClusterRelays relays,
             JoinRoute join,
             OtherNodes others,
-            HttpRoute challenges) {}
+            HttpRoute challenges,
+            PageFiles pages) {}
 
     public WebService(Parts parts) throws ConsoleException {
         this.config = parts.config();
@@ -124,7 +126,7 @@ public final class WebService {
                         client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
                         parts.administrators()),
                 new RelayAccess(parts.relays(), parts.administrators(), web.openRelayCheck()),
-                new Pages(parts.commands(), parts.others()));
+                new Pages(parts.pages(), parts.commands(), parts.others()));
     }
 
     private static Supplier<SslContext> tls(Parts parts) throws ConsoleException {

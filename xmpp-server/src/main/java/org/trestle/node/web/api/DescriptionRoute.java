@@ -9,13 +9,14 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.node.console.Verb;
 import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.node.web.body.JsonRoute;
+import org.trestle.node.web.body.OnDemand;
 
 /** {@code /api/openapi.json}; open to everybody, for it is the same on each node of a version. */
 public final class DescriptionRoute implements JsonRoute {
-    private final String document;
+    private final OnDemand<String> document;
 
     public DescriptionRoute(List<Verb<?>> verbs) {
-        this.document = OpenApi.of(verbs);
+        this.document = new OnDemand<>(() -> OpenApi.of(verbs));
     }
 
     @Override
@@ -25,9 +26,8 @@ public final class DescriptionRoute implements JsonRoute {
 
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-        return HttpRoute.now(
-                request.method().equals("GET") || request.method().equals("HEAD")
-                        ? JsonAnswer.of(HttpResponseStatus.OK, document)
-                        : JsonAnswer.wrongMethod(request.method(), "GET"));
+        return request.method().equals("GET") || request.method().equals("HEAD")
+                ? document.get().thenApply(json -> JsonAnswer.of(HttpResponseStatus.OK, json))
+                : HttpRoute.now(JsonAnswer.wrongMethod(request.method(), "GET"));
     }
 }

@@ -45,6 +45,7 @@ final class PagesTest {
     private static final Pattern NEEDED = Pattern.compile("(?:href|src)=\"(/[^\"]+)\"|from '\\.(/[^']+)'");
 
     private static final Pages PAGES = new Pages(
+            new PageFiles(),
             List.of(Verb.change("xmpp fly", "<where>", "lets it <b>fly</b>", request -> Done.of("up"))),
             new OtherNodes(() -> List.of("xmpp2.example.com", "2001:db8::3")));
     private static Door door;

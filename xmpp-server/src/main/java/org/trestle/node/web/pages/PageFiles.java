@@ -1,0 +1,76 @@
+package org.trestle.node.web.pages;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of all pages, read once: an address is looked up in a table, never on a disk. {@code index.html} is at {@code /}, and
+ * another page at its name without the ending.
+ */
+public final class PageFiles {
+    private static final String ROOT = "/web";
+    private static final String PAGE = ".html";
+
+    private final Map<String, PageFile> files = Map.copyOf(read());
+
+    Set<String> paths() {
+        return files.keySet();
+    }
+
+    @Nullable
+    PageFile at(String path) {
+        return files.get(path);
+    }
+
+    private static Map<String, PageFile> read() {
+        URL index = PageFiles.class.getResource(ROOT + "/index.html");
+        if (index == null) {
+            throw new IllegalStateException("the pages are missing in this distribution");
+        }
+        try {
+            URI place = index.toURI();
+            if (!place.getScheme().equals("jar")) {
+                return read(Path.of(place).resolveSibling(""));
+            }
+            String jar = place.getRawSchemeSpecificPart();
+            try (FileSystem inside =
+                    FileSystems.newFileSystem(Path.of(URI.create(jar.substring(0, jar.indexOf('!')))))) {
+                return read(inside.getPath(ROOT));
+            }
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        } catch (URISyntaxException odd) {
+            throw new IllegalStateException(odd);
+        }
+    }
+
+    private static Map<String, PageFile> read(Path root) throws IOException {
+        Map<String, PageFile> files = new HashMap<>();
+        try (Stream<Path> all = Files.walk(root)) {
+            for (Path each : all.filter(Files::isRegularFile).toList()) {
+                String name = "/" + root.relativize(each).toString().replace('\\', '/');
+                files.put(address(name), new PageFile(name, Files.readAllBytes(each)));
+            }
+        }
+        return files;
+    }
+
+    private static String address(String name) {
+        if (name.equals("/index.html")) {
+            return "/";
+        }
+        return name.endsWith(PAGE) ? name.substring(0, name.length() - PAGE.length()) : name;
+    }
+}
