@@ -23,6 +23,8 @@ public final class IdleBench {
     /** A node that has just started still compiles, on processors that it would not share with the next one in real life. */
     private static final int APART_SECONDS = 10;
 
+    private static final int STARTS = 3;
+
     private static final String USAGE = """
             usage: deploy/bench idle [OPTION]...
               --warm-up N   seconds before it is measured (default 180)
@@ -85,11 +87,11 @@ public final class IdleBench {
                 double percent = 100 * (after.get(i).cpuMicros() - before.get(i).cpuMicros()) / micros;
                 double most = i == leader ? LEADER_PERCENT : OTHER_PERCENT;
                 long memory = after.get(i).memoryBytes() / MIB;
-                pause(APART_SECONDS);
-                double seconds = cluster.restart(i).toMillis() / 1000.0;
+                List<Double> starts = starts(cluster, i);
+                double seconds = starts.get(STARTS / 2);
                 rows.add(String.format(
                         Locale.ROOT,
-                        "| %s | **%.1f %%** | %.1f %%: %s | **%d MiB** | %d MiB: %s | **%.1f s** | %.0f s: %s |%n",
+                        "| %s | **%.1f %%** | %.1f %%: %s | **%d MiB** | %d MiB: %s | **%.1f s** (%.1f to %.1f) | %.0f s: %s |%n",
                         i == leader ? "leader" : "follower",
                         percent,
                         most,
@@ -98,6 +100,8 @@ public final class IdleBench {
                         MEMORY_MIB,
                         met(memory <= MEMORY_MIB),
                         seconds,
+                        starts.get(0),
+                        starts.get(STARTS - 1),
                         READY_SECONDS,
                         met(seconds <= READY_SECONDS)));
             }
@@ -108,7 +112,7 @@ public final class IdleBench {
 
             `deploy/bench idle`. Three nodes as they are installed, on one machine with %d processors, %d s after their start; processor time \
             is user and system time over %d s, in per cent of one processor. Ready is the time from the start of the program until it serves \
-            in its cluster, when one after the other is started again afterwards, %d s apart. The load of the machine was %s at the end: what else it does makes each of these numbers greater.
+            in its cluster, when one after the other is started again afterwards, %d times each and %d s apart: the median, lowest to highest. The load of the machine was %s at the end: what else it does makes each of these numbers greater.
 
             | | processor | at most | memory | at most | ready after | at most |
             |---|---|---|---|---|---|---|
@@ -116,10 +120,21 @@ public final class IdleBench {
                     Runtime.getRuntime().availableProcessors(),
                     options.warmUp,
                     options.seconds,
+                    STARTS,
                     APART_SECONDS,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     String.join("", rows));
         }
+    }
+
+    /** In seconds, the shortest first. */
+    private static List<Double> starts(QuietCluster cluster, int node) throws IOException {
+        List<Double> starts = new ArrayList<>();
+        for (int i = 0; i < STARTS; i++) {
+            pause(APART_SECONDS);
+            starts.add(cluster.restart(node).toMillis() / 1000.0);
+        }
+        return starts.stream().sorted().toList();
     }
 
     private static String met(boolean met) {

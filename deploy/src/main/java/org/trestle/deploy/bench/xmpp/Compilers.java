@@ -11,7 +11,7 @@ final class Compilers {
     private static final double QUIET_SHARE = 0.03;
 
     /** For the reader of the figures. */
-    static final String METHOD = "between pairs it goes on until Java's compilers take less than "
+    static final String METHOD = "between pairs and in a room it goes on until Java's compilers take less than "
             + Math.round(100 * QUIET_SHARE) + " % (" + MOST_SECONDS + " s more at most)";
 
     private Compilers() {}

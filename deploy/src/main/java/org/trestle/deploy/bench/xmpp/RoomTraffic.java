@@ -80,6 +80,7 @@ final class RoomTraffic implements Workload<XmppContender> {
                 Traffic.after(load, 60);
                 room.people().forEach(each -> each.say(" ")); // who says nothing for minutes is taken for dead
             }
+            Compilers.await(load, server.processes());
             long before = Traffic.on(load, List.of(lane));
             Cost start = Cost.of(server.processes());
             long from = System.nanoTime();
