@@ -49,7 +49,7 @@ record CallReport(CallRecord record) {
 
                 ![Sound and picture of two guests while each node is killed](call.svg)
 
-                `CallsIT`, %s, Java %s, %d processors, which do everything: three nodes, a call bridge, and Chromium with both guests, whose sound and
+                `CallsIT`, %s, Java %s, %d processors, which do everything: three nodes with their usual timing, a call bridge, and Chromium with both guests, whose sound and
                 picture (160×120, 10 a second) go through relays only. Each node is killed with SIGKILL in turn, and started again before the next one. The browsers
                 count the bytes that reach them ten times a second: a bar each, twice the usual at most. The table has the longest time without more sound, or without more
                 picture. An empty place: the guest was with another node.

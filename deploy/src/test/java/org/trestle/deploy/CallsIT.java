@@ -23,6 +23,9 @@ import org.trestle.deploy.bridge.BridgeTraffic;
 final class CallsIT {
     private static final String MEASURED = System.getProperty("trestle.measured");
 
+    /** Figures are of nodes as operators have them, not of the patient ones of tests. */
+    private static final String USUAL_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
+
     @TempDir
     Path directory;
 
@@ -33,6 +36,9 @@ final class CallsIT {
         boolean stoodStill;
         Path noted = directory.resolve("noted");
         try (TestCluster cluster = TestCluster.onLoopback()) {
+            if (MEASURED != null) {
+                cluster.nodes().forEach(node -> node.with(USUAL_TIMING));
+            }
             cluster.form();
             Map<String, String> secrets = Map.of("cb1." + TestCluster.DOMAIN, cluster.addBridge("cb1"));
             try (BridgeTraffic bridge = new BridgeTraffic(
