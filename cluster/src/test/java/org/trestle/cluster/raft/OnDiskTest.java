@@ -1,15 +1,18 @@
 package org.trestle.cluster.raft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,9 +28,16 @@ final class OnDiskTest {
     @TempDir
     Path directory = Path.of("unset");
 
+    private final List<String> halts = new CopyOnWriteArrayList<>();
+
+    @AfterEach
+    void noNodeHasStopped() {
+        assertEquals(List.of(), halts);
+    }
+
     private Nodes nodes() {
         AtomixEngine.Options options =
-                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null);
+                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null);
         return new Nodes(directory, () -> new AtomixEngine(options), () -> new Tally(10), Nodes.TUNING);
     }
 
@@ -76,7 +86,7 @@ final class OnDiskTest {
             AtomixLog log = (AtomixLog) lone.log();
             Predicate<RecordedEvent> names = force -> log.directory().toString().equals(force.getString("path"));
             assertTrue(
-                    forced(() -> Nodes.submit(lone, "x".repeat(400_000), 4)).stream()
+                    forced(() -> Nodes.submit(lone, "x".repeat(60_000), 40)).stream()
                             .anyMatch(names),
                     "segments");
             assertTrue(forced(() -> Nodes.get(log.compact())).stream().anyMatch(names), "the snapshot");
