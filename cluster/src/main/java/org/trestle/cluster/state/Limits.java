@@ -64,7 +64,7 @@ public final class Limits {
         if (value.isEmpty()) {
             throw new IllegalArgumentException(what + " is empty");
         }
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
+        if (hasSurrogate(value) && !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
             throw new IllegalArgumentException(what + " has half a surrogate pair");
         }
         // A char is at most three bytes, so most texts need no second look.
@@ -72,6 +72,15 @@ public final class Limits {
             throw new IllegalArgumentException(what + " has more than " + limit + " bytes");
         }
         return value;
+    }
+
+    private static boolean hasSurrogate(String value) {
+        for (int i = 0; i < value.length(); i++) {
+            if (Character.isSurrogate(value.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     static byte[] bytes(String what, byte[] value, int limit) {

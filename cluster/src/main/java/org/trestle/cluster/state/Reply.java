@@ -73,7 +73,8 @@ record Reply(Status status, long index, String detail) {
             DataInputStream in = new DataInputStream(new ByteArrayInputStream(reply));
             int code = in.readUnsignedByte();
             long index = Wire.number(in, Long.MAX_VALUE);
-            String detail = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            int left = in.available(); // to read all would take a buffer of 8 KiB for each answer
+            String detail = new String(reply, reply.length - left, left, StandardCharsets.UTF_8);
             Status status = Status.of(code);
             return status == null
                     ? new Reply(Status.REJECTED, index, "unknown answer " + code)

@@ -11,6 +11,7 @@ import org.trestle.cluster.api.NodeId;
 
 /** The encodings that commands and snapshots share. Reading checks every bound before it takes memory. */
 final class Wire {
+    private static final char REPLACEMENT = '\uFFFD';
 
     /** What was read cannot have been written by this code. */
     static final class MalformedException extends IOException {
@@ -73,7 +74,14 @@ final class Wire {
         if (read.length == 0) {
             throw new MalformedException("an empty text");
         }
-        return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(read)).toString();
+        // Only a decoder tells what is wrong from a replacement character that was meant, and it costs far more.
+        String text = new String(read, StandardCharsets.UTF_8);
+        return text.indexOf(REPLACEMENT) < 0
+                ? text
+                : StandardCharsets.UTF_8
+                        .newDecoder()
+                        .decode(ByteBuffer.wrap(read))
+                        .toString();
     }
 
     static void node(DataOutput out, NodeId node) throws IOException {

@@ -154,10 +154,24 @@ final class CommandCodecTest {
     }
 
     @Test
+    void textsOfAnyScriptComeBackAndWrongBytesDoNot() throws IOException {
+        for (String key : List.of("plain", "Zoë", "会議", "\uD83D\uDCDE", "meant \uFFFD")) {
+            byte[] encoded = CommandCodec.encode(new Command.Detach(key, "c"));
+            assertEquals(new Command.Detach(key, "c"), CommandCodec.decode(encoded));
+            for (int wrong : new int[] {0xFF, 0xC0, 0x80}) {
+                encoded[3] = (byte) wrong; // behind version, kind and length
+                assertRejected(encoded);
+            }
+        }
+    }
+
+    @Test
     void anAnswerThatIsNoneIsARejection() {
         for (Status status : Status.values()) {
-            assertEquals(
-                    status, Reply.decode(new Reply(status, 1, "x").encode()).status());
+            for (String detail : List.of("", "x", "Zoë")) {
+                Reply reply = new Reply(status, 300, detail);
+                assertEquals(reply, Reply.decode(reply.encode()));
+            }
         }
         assertEquals(Status.REJECTED, Reply.decode(new byte[0]).status());
         assertEquals(Status.REJECTED, Reply.decode(new byte[] {99, 1}).status());
