@@ -444,8 +444,9 @@ final class Node implements AutoCloseable {
                 commands,
                 files,
                 new KnownValues(cluster, operators, callBridges, settings, files))));
-        capabilities.add(new Readiness(config, cluster, clusterKey, settings, changes));
         capabilities.forEach(each -> started.push(new Step(each.name(), each)));
+        Readiness readiness = new Readiness(config, cluster, clusterKey, settings, changes);
+        started.push(new Step(readiness.name(), readiness));
         started.push(new Step("changes", changes));
         Renewal certificates = new Renewal(options, changes, () -> {
             turn.renew();
@@ -468,6 +469,7 @@ final class Node implements AutoCloseable {
                 (typed, terminal) -> commands.run(typed, new KeptFiles(terminal, files)));
         started.push(new Step("console", console));
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
+        readiness.begin(); // last: who reads READY may type a command at once
     }
 
     /** The domain of the configuration counts from the start, though it is committed only when there is a leader. */
