@@ -173,7 +173,14 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     private void scan(ByteBuf in, byte[] end, IntConsumer counter) {
         int ends = 0;
         int matching = matched;
-        for (int i = in.readerIndex(); i < in.writerIndex(); i++) {
+        int last = in.writerIndex();
+        for (int i = in.readerIndex(); i < last; i++) {
+            if (matching == 0) {
+                i = in.indexOf(i, last, end[0]); // eight bytes at a time
+                if (i < 0) {
+                    break;
+                }
+            }
             byte next = in.getByte(i);
             if (next == end[matching]) {
                 matching++;
