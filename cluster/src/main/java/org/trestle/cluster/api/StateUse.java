@@ -33,7 +33,12 @@ public record StateUse(long bytes, long limit, List<Part> parts) {
 
     /** Whether it, or one of its parts, is so full that somebody has to act. */
     public boolean alarm() {
-        return high(bytes, limit) || parts.stream().anyMatch(Part::high);
+        for (Part part : parts) {
+            if (part.high()) {
+                return true;
+            }
+        }
+        return high(bytes, limit);
     }
 
     /** In one line; parts that are nearly full are named. */

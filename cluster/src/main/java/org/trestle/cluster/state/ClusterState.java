@@ -81,7 +81,7 @@ public final class ClusterState implements StateMachine {
     private Reply run(long index, Command command) {
         if (command instanceof Command.Write write) {
             Reply reply = tables.apply(index, write.change());
-            if (write.change().ops().stream().anyMatch(StateBudget::concerns)) {
+            if (StateBudget.concerns(write.change())) {
                 limit();
             }
             return reply;

@@ -134,8 +134,13 @@ final class StateBudget {
     }
 
     /** Whether the operation changes what a member bears. */
-    static boolean concerns(Change.Op op) {
-        return op.table().equals(TABLE) && op.key().startsWith(PREFIX);
+    static boolean concerns(Change change) {
+        for (Change.Op op : change.ops()) {
+            if (op.table().equals(TABLE) && op.key().startsWith(PREFIX)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     static String key(NodeId node) {
