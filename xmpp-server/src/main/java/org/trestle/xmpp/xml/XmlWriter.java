@@ -83,14 +83,18 @@ public final class XmlWriter {
     }
 
     static void escape(StringBuilder out, String value, boolean attribute) {
+        int from = 0;
         for (int i = 0; i < value.length(); i++) {
-            char c = value.charAt(i);
-            String escaped = escaped(c, attribute);
-            if (escaped == null) {
-                out.append(c);
-            } else {
-                out.append(escaped);
+            String escaped = escaped(value.charAt(i), attribute);
+            if (escaped != null) {
+                out.append(value, from, i).append(escaped);
+                from = i + 1;
             }
+        }
+        if (from == 0) {
+            out.append(value); // in one piece, which a part of a text is not
+        } else {
+            out.append(value, from, value.length());
         }
     }
 

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature.muc;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -60,19 +60,9 @@ final class Muc {
 
     /** The content with these elements behind it. */
     static Payload with(byte[] content, Element... more) {
-        int length = content.length;
-        byte[][] parts = new byte[more.length][];
-        for (int i = 0; i < more.length; i++) {
-            parts[i] = XmlWriter.text(more[i], Namespaces.CLIENT).getBytes(StandardCharsets.UTF_8);
-            length += parts[i].length;
-        }
-        byte[] all = new byte[length];
-        System.arraycopy(content, 0, all, 0, content.length);
-        int at = content.length;
-        for (byte[] part : parts) {
-            System.arraycopy(part, 0, all, at, part.length);
-            at += part.length;
-        }
+        byte[] added = XmlWriter.bytes(Arrays.asList(more), Namespaces.CLIENT);
+        byte[] all = Arrays.copyOf(content, content.length + added.length);
+        System.arraycopy(added, 0, all, content.length, added.length);
         return Payload.of(all);
     }
 
