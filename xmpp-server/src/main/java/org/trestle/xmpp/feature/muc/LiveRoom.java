@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
 /** A room as this node knows it: written on the thread that applies the log, read by any. */
@@ -21,7 +22,10 @@ final class LiveRoom {
 
     private record People(Map<String, Occupant> byPlace, Map<String, Occupant> bySession) {}
 
+    private record Speaker(String salt, Jid jid, String id) {}
+
     private final BareJid address;
+    private volatile @Nullable Speaker speaker;
     private volatile @Nullable Room room;
     private volatile People people = new People(Map.of(), Map.of());
     /** Where the messages are that newcomers read, the oldest first. */
@@ -63,6 +67,16 @@ final class LiveRoom {
 
     FullJid of(String nick) {
         return address.withResource(nick);
+    }
+
+    /** His {@linkplain Room#idOf id}, of which the last one is kept: who speaks mostly goes on. */
+    String idOfSpeaker(Room known, Jid who) {
+        Speaker last = speaker;
+        if (last == null || !last.jid.equals(who) || !last.salt.equals(known.salt())) {
+            last = new Speaker(known.salt(), who, known.idOf(who));
+            speaker = last;
+        }
+        return last.id;
     }
 
     /** Null when there is none of this name, or no longer. */

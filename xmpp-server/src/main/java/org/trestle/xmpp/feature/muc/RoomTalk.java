@@ -50,7 +50,7 @@ final class RoomTalk {
         Said said = new Said(
                 sender.nick(),
                 session,
-                room.idOf(sender.jid()),
+                live.idOfSpeaker(room, sender.jid()),
                 id == null ? "" : id,
                 lang == null ? "" : lang,
                 content,

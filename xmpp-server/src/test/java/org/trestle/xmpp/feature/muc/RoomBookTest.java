@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,18 @@ final class RoomBookTest {
         assertFalse(applied(change -> book.put(change, live, read.with(RoomConfig.MEETING))));
         assertFalse(applied(change -> book.put(change, live, founded)));
         assertFalse(applied(change -> book.delete(change, live, read)));
+    }
+
+    @Test
+    void theIdOfASpeakerIsHisOwnInTheRoomAsItIsNow() {
+        LiveRoom live = book.at(ROOM);
+        for (String salt : List.of("first", "founded anew")) {
+            Room room = new Room(RoomConfig.DEFAULT, Privacy.DEFAULT, Map.of(), false, salt, null, Change.ABSENT);
+            for (String name : List.of("alice", "alice", "bob", "alice")) {
+                BareJid who = BareJid.of(name + "@trestle.test");
+                assertEquals(room.idOf(who), live.idOfSpeaker(room, who));
+            }
+        }
     }
 
     @Test
