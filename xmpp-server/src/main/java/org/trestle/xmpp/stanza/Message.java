@@ -41,6 +41,13 @@ public record Message(
         return new Message(type, to, from, null, null, Payload.of(content));
     }
 
+    /** Many get this one, each {@linkplain #withTo with his address}: all the rest of it is written only once. */
+    public void forMany() {
+        if (content.written() == null && !content.isEmpty()) {
+            content.written(StanzaWriter.written(this));
+        }
+    }
+
     @Override
     public String name() {
         return "message";

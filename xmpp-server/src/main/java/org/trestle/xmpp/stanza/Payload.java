@@ -18,6 +18,7 @@ public final class Payload {
 
     private final byte[] bytes;
     private volatile @Nullable List<Element> elements;
+    private volatile @Nullable Written written;
 
     private Payload(byte[] bytes) {
         this.bytes = bytes;
@@ -41,6 +42,16 @@ public final class Payload {
     /** Shared: never to be changed. */
     public byte[] bytes() {
         return bytes;
+    }
+
+    /** The message that it is in, when that is for many. */
+    @Nullable
+    Written written() {
+        return written;
+    }
+
+    void written(Written message) {
+        written = message;
     }
 
     public boolean isEmpty() {

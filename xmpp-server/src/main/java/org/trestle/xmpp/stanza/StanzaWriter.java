@@ -1,6 +1,8 @@
 package org.trestle.xmpp.stanza;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.FullJid;
@@ -20,6 +22,7 @@ final class StanzaWriter {
     private static final byte[] LANG = ascii(" xml:lang=");
     private static final byte[] EMPTY = ascii("/>");
     private static final byte[] OPEN = ascii(">");
+    private static final int USUAL_TAGS = 96;
     private static final Tags MESSAGE = new Tags("message");
     private static final Tags PRESENCE = new Tags("presence");
     private static final Tags IQ = new Tags("iq");
@@ -34,14 +37,38 @@ final class StanzaWriter {
 
     static void write(Stanza stanza, ByteBuf out, boolean alone) {
         Tags tags = stanza instanceof Message ? MESSAGE : stanza instanceof Presence ? PRESENCE : IQ;
-        byte[] payload = stanza.payload();
         XmlBytes xml = XmlBytes.begin();
         xml.raw(out, tags.start);
         if (alone) {
             xml.raw(out, DECLARATION);
         }
-        address(xml, out, FROM, stanza.from());
-        address(xml, out, TO, stanza.to());
+        Written written = stanza.content().written();
+        if (written != null && written.isOf(stanza)) {
+            xml.raw(out, written.before());
+            address(xml, out, TO, stanza.to());
+            xml.raw(out, written.behind());
+        } else {
+            address(xml, out, FROM, stanza.from());
+            address(xml, out, TO, stanza.to());
+            behind(xml, out, stanza, tags);
+        }
+        xml.flush(out);
+    }
+
+    static Written written(Message message) {
+        ByteBuf out = Unpooled.buffer(USUAL_TAGS + message.payload().length);
+        XmlBytes xml = XmlBytes.begin();
+        address(xml, out, FROM, message.from());
+        xml.flush(out);
+        byte[] before = ByteBufUtil.getBytes(out);
+        behind(xml, out.clear(), message, MESSAGE);
+        xml.flush(out);
+        return new Written(message, before, ByteBufUtil.getBytes(out));
+    }
+
+    /** All that follows the receiver's address. */
+    private static void behind(XmlBytes xml, ByteBuf out, Stanza stanza, Tags tags) {
+        byte[] payload = stanza.payload();
         attribute(xml, out, ID, id(stanza));
         attribute(xml, out, TYPE, stanza.typeText());
         attribute(xml, out, LANG, stanza.lang());
@@ -52,7 +79,6 @@ final class StanzaWriter {
             xml.raw(out, payload);
             xml.raw(out, tags.end);
         }
-        xml.flush(out);
     }
 
     static Element element(Stanza stanza) {

@@ -444,6 +444,23 @@ final class RoomsTest {
 
     /** People come into a crowd together, some moments after they asked: whoever has gone meanwhile is not left in it. */
     @Test
+    void inACrowdEachGetsAMessageUnderHisOwnAddress() throws Exception {
+        together(alice, bob, carol);
+        for (int i = 0; i < 50; i++) {
+            Jid who = Jid.of("guest" + i + "@trestle.test/desk");
+            Seats.take(cluster.node(2).tables, BareJid.of(ROOM), "guest" + i, who, "");
+        }
+        for (Peer speaker : List.of(alice, carol)) {
+            speaker.message(Message.Type.GROUPCHAT, ROOM, "to all");
+            for (Peer reader : List.of(alice, bob, carol)) {
+                Message read = reader.expectMessage("to all");
+                assertEquals(reader.jid, read.to());
+                assertEquals(in(speaker.jid.local()), read.from());
+            }
+        }
+    }
+
+    @Test
     void whoGoesBeforeACrowdLetsHimInIsNotThere() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +38,63 @@ final class StanzaTest {
             })
     void isWrittenAsItCame(String text) {
         assertEquals(text, written(valid(text, Namespaces.CLIENT)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "<message from='a@b/Zo&apos;ë' id='1&lt;2' type='groupchat' xml:lang='de'><body>%s</body></message>",
+                "<message from='a@b' type='groupchat'><subject>%s</subject></message>",
+                "<message><body>%s</body></message>",
+                "<message id='%s'/>",
+            })
+    void aMessageForManyIsWrittenLikeAnyOther(String pattern) {
+        for (int length : new int[] {1, 1_950, 2_048, 9_000}) { // around what is gathered at a time
+            String text = pattern.formatted("x".repeat(length));
+            Message plain = (Message) valid(text, Namespaces.CLIENT);
+            Message shared = (Message) valid(text, Namespaces.CLIENT);
+            shared.forMany();
+            assertEquals(text, written(shared));
+            for (Jid to : List.of(Jid.of("d@e/it's"), Jid.of("f@g"))) {
+                assertEquals(written(plain.withTo(to)), written(shared.withTo(to)));
+                assertEquals(alone(plain.withTo(to)), alone(shared.withTo(to)));
+            }
+        }
+    }
+
+    @Test
+    void theContentOfAMessageForManyCanBeThatOfOthers() {
+        Jid from = Jid.of("a@b/c");
+        Payload content = Payload.of("<x/>".getBytes(StandardCharsets.UTF_8));
+        new Message(Message.Type.CHAT, null, from, "1", null, content).forMany();
+        assertEquals(
+                List.of(
+                        "<message from='d@e' id='1' type='chat'><x/></message>",
+                        "<message from='a@b/c' id='2' type='chat'><x/></message>",
+                        "<message from='a@b/c' id='1' type='error'><x/></message>",
+                        "<message from='a@b/c' id='1' type='chat' xml:lang='de'><x/></message>",
+                        "<presence from='a@b/c' id='1'><x/></presence>"),
+                Stream.of(
+                                new Message(Message.Type.CHAT, null, Jid.of("d@e"), "1", null, content),
+                                new Message(Message.Type.CHAT, null, from, "2", null, content),
+                                new Message(Message.Type.ERROR, null, from, "1", null, content),
+                                new Message(Message.Type.CHAT, null, from, "1", "de", content),
+                                new Presence(Presence.Type.AVAILABLE, null, from, "1", null, content))
+                        .map(StanzaTest::written)
+                        .toList());
+    }
+
+    @Test
+    void textIsEscapedWhereverItHasTo() {
+        assertEquals(
+                "<x a='&apos;b&amp;&lt;c'>plain</x><x>d&lt;e'&gt;</x>",
+                Payload.of(
+                                Element.of("x", Namespaces.CLIENT)
+                                        .attribute("a", "'b&<c")
+                                        .text("plain")
+                                        .build(),
+                                Element.of("x", Namespaces.CLIENT).text("d<e'>").build())
+                        .xml());
     }
 
     @Test
@@ -170,6 +229,12 @@ final class StanzaTest {
     private static String written(Stanza stanza) {
         ByteBuf out = Unpooled.buffer();
         stanza.encode(out);
+        return out.toString(StandardCharsets.UTF_8);
+    }
+
+    private static String alone(Stanza stanza) {
+        ByteBuf out = Unpooled.buffer();
+        stanza.encodeAlone(out);
         return out.toString(StandardCharsets.UTF_8);
     }
 

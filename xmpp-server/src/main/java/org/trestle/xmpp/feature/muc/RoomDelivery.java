@@ -13,6 +13,7 @@ import org.trestle.xmpp.feature.muc.Run.Reader;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -39,6 +40,14 @@ final class RoomDelivery {
     interface Line {
         @Nullable
         Stanza to(Occupant receiver);
+    }
+
+    /** The same for everybody, whoever he is. */
+    record Alike(Message message) implements Line {
+        @Override
+        public Stanza to(Occupant receiver) {
+            return message;
+        }
     }
 
     /** When something is written, always behind what happened before. */

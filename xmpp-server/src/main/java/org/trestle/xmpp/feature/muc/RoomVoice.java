@@ -108,12 +108,15 @@ final class RoomVoice {
         }
         Message message = RoomHistory.message(live, said, row.version());
         RoomRules rules = book.rules(live);
-        delivery.all(
-                live,
-                to -> who == null || to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
+        if (live.isCrowd()) {
+            message.forMany();
+        }
+        Line line = who == null || rules.equals(RoomRules.USUAL)
+                ? new RoomDelivery.Alike(message)
+                : to -> to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
                         ? message
-                        : null,
-                When.SOON);
+                        : null;
+        delivery.all(live, line, When.SOON);
         if (rules.areMeetings() && RoomTalk.isSubject(message)) {
             book.listeners(each -> each.retitled(live.address()));
         }

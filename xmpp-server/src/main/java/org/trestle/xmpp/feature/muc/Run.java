@@ -15,8 +15,13 @@ import org.trestle.xmpp.stanza.Stanza;
 final class Run implements Runnable {
     record Reader(Occupant who, Endpoint endpoint) {}
 
-    /** @param stanzas one for each reader; null for who is not told */
-    private record Event(@Nullable Stanza[] stanzas, long entry, int place) {}
+    /** @param stanzas one for each reader, and null for who is not told; or one for all of them */
+    private record Event(@Nullable Stanza[] stanzas, long entry, int place) {
+        @Nullable
+        Stanza to(int reader) {
+            return stanzas[stanzas.length == 1 ? 0 : reader];
+        }
+    }
 
     private final List<Reader> readers;
     private final RouteHooks hooks;
@@ -29,7 +34,7 @@ final class Run implements Runnable {
 
     /** Who gets what is decided now, while the room is as the log says at this place. */
     Run add(RoomDelivery.Line line, long entry, int place) {
-        Stanza[] stanzas = new Stanza[readers.size()];
+        Stanza[] stanzas = new Stanza[line instanceof RoomDelivery.Alike ? 1 : readers.size()];
         for (int i = 0; i < stanzas.length; i++) {
             stanzas[i] = line.to(readers.get(i).who);
         }
@@ -52,7 +57,7 @@ final class Run implements Runnable {
             Endpoint reader = readers.get(i).endpoint;
             Occupant who = readers.get(i).who;
             for (Event event : events) {
-                Stanza stanza = addressed(event.stanzas[i], who);
+                Stanza stanza = addressed(event.to(i), who);
                 if (stanza != null && hooks.screened(stanza, null) == null) {
                     reader.tell(stanza, event.entry, event.place);
                 }
