@@ -119,6 +119,7 @@ final class ComponentsTest {
         second.breaks();
         alice.chat(second.jid, "to the last");
         first.expectMessage("to the last");
+        cluster.settle(); // each node begins to wait when it hears of the loss
         cluster.timers.advance(Duration.ofSeconds(11)); // by then nobody waits for the other two
         first.closes();
         cluster.settle();
