@@ -133,7 +133,7 @@ final class StateBudget {
         return new StateUse(total, now, parts);
     }
 
-    /** Whether the operation changes what a member bears. */
+    /** Whether it changes what a member bears. */
     static boolean concerns(Change change) {
         for (Change.Op op : change.ops()) {
             if (op.table().equals(TABLE) && op.key().startsWith(PREFIX)) {

@@ -74,7 +74,7 @@ final class Wire {
         if (read.length == 0) {
             throw new MalformedException("an empty text");
         }
-        // Only a decoder tells what is wrong from a replacement character that was meant, and it costs far more.
+        // Wrong bytes become this character, which may also be meant: only then the slower decoder is asked.
         String text = new String(read, StandardCharsets.UTF_8);
         return text.indexOf(REPLACEMENT) < 0
                 ? text
