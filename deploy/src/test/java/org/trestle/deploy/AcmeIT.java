@@ -1,0 +1,86 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Three nodes get their certificate from an authority that others have written. */
+@Timeout(400)
+final class AcmeIT {
+    private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
+
+    private final Closing closing = new Closing();
+
+    @TempDir
+    Path folder;
+
+    @AfterEach
+    void stop() {
+        closing.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"http-01", "tls-alpn-01"})
+    void clientsOfEveryNodeTrustWhatWasIssuedOnce(String challenge) throws Exception {
+        int base = Ports.free(NodeProcess.PORTS + 6, ADDRESSES);
+        int web = base + NodeProcess.PORTS;
+        int http = web + 1;
+        Pebble pebble = closing.add(new Pebble(folder, http + 1));
+        TestCluster cluster =
+                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.HEARS_SIGHUP));
+        NodeProcess asked = cluster.node(3);
+        // The other way leads to a port where nobody listens, so it cannot be what proved the name.
+        boolean byHttp = challenge.equals("http-01");
+        pebble.start(asked.address(), byHttp ? http : 9, byHttp ? 9 : asked.sharedPort());
+        for (NodeProcess node : cluster.nodes()) {
+            node.java(pebble.trust());
+            node.with("""
+                    trestle.listen { web = %d, http = %d }
+                    trestle.acme { enabled = true, terms-agreed = true, directory = "%s", challenge = %s }
+                    """.formatted(web, http, pebble.directory(), challenge));
+        }
+        cluster.form();
+        cluster.node(1).hangUp(); // it would look by itself within 20 s
+
+        SSLContext client = pebble.client();
+        for (NodeProcess node : cluster.nodes()) {
+            Await.untilTrue(
+                    Await.SOON,
+                    () -> node + " shows what was issued:\n" + cluster.node(1).tail(),
+                    () -> isTrusted(client, node, node.clientPort(), TestCluster.DOMAIN));
+            assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "browsers get it, too");
+            assertFalse(isTrusted(client, node, node.clientPort(), "other.test"));
+        }
+        String log = pebble.log();
+        assertEquals(
+                1,
+                log.lines().filter(line -> line.contains("Issued certificate")).count(),
+                log);
+    }
+
+    private static boolean isTrusted(SSLContext client, NodeProcess node, int port, String name) {
+        try (Socket plain = new Socket(node.address(), port);
+                SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket(plain, name, port, true)) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            socket.setSSLParameters(parameters);
+            socket.startHandshake();
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+}
