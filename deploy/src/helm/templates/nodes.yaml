@@ -41,6 +41,8 @@ spec:
         runAsUser: 5222
         runAsGroup: 5222
         fsGroup: 5222
+        # Otherwise each start opens the node's keys to its group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: trestle
