@@ -21,13 +21,13 @@ public final class NodeStart {
     public static String packaged() throws IOException {
         Path directory = Path.of(ConsoleClient.DEFAULT_DIRECTORY);
         String owner = Files.isDirectory(directory) ? Files.getOwner(directory).getName() : "trestle";
-        return packaged(Files.isDirectory(SYSTEMD), owner);
+        return packaged(Files.isDirectory(SYSTEMD), owner, user());
     }
 
-    static String packaged(boolean isService, String owner) {
+    static String packaged(boolean isService, String owner, String asking) {
         return isService
                 ? "systemctl start trestle"
-                : as(owner).concat("trestle run --config ").concat(PACKAGED.toString());
+                : as(owner, asking).concat("trestle run --config ").concat(PACKAGED.toString());
     }
 
     /** The command for the node in this data directory. */
@@ -36,12 +36,14 @@ public final class NodeStart {
             return packaged();
         }
         String owner = Files.isDirectory(directory) ? Files.getOwner(directory).getName() : user();
-        return as(owner).concat("trestle run");
+        return as(owner, user()).concat("trestle run");
     }
 
-    /** Nothing when it is who asks. */
-    private static String as(String owner) {
-        return owner.equals(user()) ? "" : "runuser -u ".concat(owner).concat(" -- ");
+    /** Nothing when it is who asks. Nor when it is root: a volume may be root's and lent to a group, and no node needs to be root. */
+    private static String as(String owner, String asking) {
+        return owner.equals(asking) || owner.equals("root")
+                ? ""
+                : "runuser -u ".concat(owner).concat(" -- ");
     }
 
     private static String user() {

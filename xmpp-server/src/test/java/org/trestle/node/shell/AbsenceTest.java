@@ -26,11 +26,17 @@ final class AbsenceTest {
     /** What root starts leaves files that the node's own user may not write. */
     @Test
     void aNodeIsStartedAsItsOwnUser() throws Exception {
-        assertEquals("systemctl start trestle", NodeStart.packaged(true, "trestle"));
+        assertEquals("systemctl start trestle", NodeStart.packaged(true, "trestle", "root"));
         assertEquals(
                 "runuser -u trestle -- trestle run --config /etc/trestle/trestle.conf",
-                NodeStart.packaged(false, "trestle"));
+                NodeStart.packaged(false, "trestle", "root"));
         assertEquals("trestle run", NodeStart.of(directory));
+    }
+
+    /** Kubernetes makes such volumes. */
+    @Test
+    void nobodyIsToldToBecomeRootForADirectoryOfRoots() {
+        assertEquals("trestle run --config /etc/trestle/trestle.conf", NodeStart.packaged(false, "root", "trestle"));
     }
 
     @Test
