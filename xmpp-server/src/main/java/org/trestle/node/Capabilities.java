@@ -56,7 +56,7 @@ import org.trestle.node.xmpp.XmppService;
 
 /**
  * All that a node can do and that has commands, in the order in which it begins and in which help shows it. What serves these
- * commands, such as HTTPS, {@link Node} adds behind them.
+ * commands, such as HTTPS, {@link Administration} adds behind them.
  */
 final class Capabilities {
     private Capabilities() {}

@@ -1,0 +1,97 @@
+package org.trestle.node;
+
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.raft.AtomixEngine;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.cluster.time.Timers;
+import org.trestle.net.Transports;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.pki.FileArea;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.ports.Ports;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.web.pages.PageFiles;
+import org.trestle.turn.net.TurnTls;
+
+/** What all other parts of a node stand on: its directory, its threads, and its place in the cluster. */
+final class Footing {
+    /** Long enough for a machine that is busy with other things: to end and start again would only cost it more. */
+    private static final Duration CLUSTER_PATIENCE = Duration.ofMinutes(5);
+
+    private static final Duration STOP_PATIENCE = Duration.ofSeconds(10);
+
+    final SecureRandom random = new SecureRandom();
+    final NodeState state;
+    final FileArea files;
+    final EventLoopGroup loops;
+    final Timers timers;
+    final PrometheusMeterRegistry metrics;
+    final PageFiles pages;
+    final ClusterNode cluster;
+    final SharedSettings settings;
+
+    Footing(NodeOptions options, Started started) throws StartException, IOException, PkiException, ConsoleException {
+        NodeConfig config = options.node();
+        DataDirectory directory = DataDirectory.take(config.data());
+        started.add("data directory", directory);
+        NativeParts.place(config.data());
+        state = NodeState.read(config.data());
+        files = FileArea.in(config.data());
+        files.keepOnly(state.folders());
+        Ports.check(Capabilities.ports(config, state));
+
+        loops = loops();
+        started.add("event loops", () -> finish(loops));
+        EventLoop loop = loops.next();
+        timers = new SystemTimers(loop);
+        metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        started.add("metrics", metrics::close);
+
+        CompletionStage<ClusterNode> opening =
+                ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);
+        // Other threads read the log, which is a third of a start: meanwhile this one does what needs no cluster.
+        pages = new PageFiles();
+        TurnTls.load();
+        Capabilities.described(); // for what Java has to load and link for all commands
+        cluster = await(opening);
+        started.add("cluster", () -> await(cluster.close()));
+        settings = new SharedSettings(cluster.tables());
+    }
+
+    /** One loop for each processor: more would only wake each other for stanzas that could have gone out together. */
+    private static EventLoopGroup loops() {
+        return Transports.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
+    }
+
+    private static void finish(EventLoopGroup loops) throws InterruptedException {
+        loops.shutdownGracefully(0, STOP_PATIENCE.toSeconds(), TimeUnit.SECONDS).await(STOP_PATIENCE.toMillis());
+    }
+
+    private static <T> T await(CompletionStage<T> stage) throws StartException {
+        try {
+            return stage.toCompletableFuture().get(CLUSTER_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            throw new StartException(cause.getMessage() == null ? cause.toString() : cause.getMessage(), cause);
+        } catch (TimeoutException late) {
+            throw new StartException(
+                    "the cluster's part did not answer within " + CLUSTER_PATIENCE.toSeconds() + " s", late);
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            throw new StartException("stopped while starting", stopping);
+        }
+    }
+}
