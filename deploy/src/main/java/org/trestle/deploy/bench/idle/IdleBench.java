@@ -16,7 +16,7 @@ import org.trestle.deploy.bench.Cost;
 public final class IdleBench {
     private static final double LEADER_PERCENT = 1.5;
     private static final double OTHER_PERCENT = 0.7;
-    private static final int MEMORY_MIB = 200;
+    static final int MEMORY_MIB = 200;
     private static final double READY_SECONDS = 3;
     private static final long MIB = 1 << 20;
 
@@ -74,11 +74,10 @@ public final class IdleBench {
 
     private static String measured(Path distribution, Path scratch, Options options) throws IOException {
         try (QuietCluster cluster = QuietCluster.form(distribution, scratch)) {
-
-            pause(options.warmUp);
+            pause(Duration.ofSeconds(options.warmUp));
             List<Cost> before = cluster.costs();
             long begun = System.nanoTime();
-            pause(options.seconds);
+            pause(Duration.ofSeconds(options.seconds));
             double micros = (System.nanoTime() - begun) / 1000.0;
             List<Cost> after = cluster.costs();
             int leader = cluster.leader();
@@ -131,18 +130,18 @@ public final class IdleBench {
     private static List<Double> starts(QuietCluster cluster, int node) throws IOException {
         List<Double> starts = new ArrayList<>();
         for (int i = 0; i < STARTS; i++) {
-            pause(APART_SECONDS);
+            pause(Duration.ofSeconds(APART_SECONDS));
             starts.add(cluster.restart(node).toMillis() / 1000.0);
         }
         return starts.stream().sorted().toList();
     }
 
-    private static String met(boolean met) {
+    static String met(boolean met) {
         return met ? "met" : "not met";
     }
 
-    private static void pause(int seconds) {
-        long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+    static void pause(Duration time) {
+        long end = System.nanoTime() + time.toNanos();
         for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
             LockSupport.parkNanos(left);
         }

@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +27,8 @@ final class QuietCluster implements AutoCloseable {
     private static final String READY = "READY";
     private static final String CONSOLE = "runs with its data in";
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
+    private static final Pattern TERM = Pattern.compile(" leader=\\w+ term=(\\d+)");
+    private static final Pattern TIME = Pattern.compile("^\\d{4}-\\S+Z", Pattern.MULTILINE);
 
     private final Path distribution;
     private final Path directory;
@@ -48,7 +53,7 @@ final class QuietCluster implements AutoCloseable {
     private void form() throws IOException {
         ServerProcess.run(new ProcessBuilder(program("trestle"), "prepare"), "");
         for (int i = 0; i < nodes.size(); i++) {
-            start(i);
+            start(i, Map.of());
         }
         for (int i = 0; i < nodes.size(); i++) {
             await(i, CONSOLE, 0);
@@ -72,9 +77,21 @@ final class QuietCluster implements AutoCloseable {
         nodes.get(node).stop();
         long seen = count(node, READY);
         long begun = System.nanoTime();
-        start(node);
+        start(node, Map.of());
         await(node, READY, seen);
         return Duration.ofNanos(System.nanoTime() - begun);
+    }
+
+    /** Stops all nodes, and starts them at the same moment with new logs and this in their environment. */
+    void restartAll(Map<String, String> environment) throws IOException {
+        stop();
+        for (int i = 0; i < nodes.size(); i++) {
+            Files.delete(log(i));
+            start(i, environment);
+        }
+        for (int i = 0; i < nodes.size(); i++) {
+            await(i, READY, 0);
+        }
     }
 
     /** Until its log has these words more often than {@code seen}. */
@@ -94,7 +111,7 @@ final class QuietCluster implements AutoCloseable {
                 .count();
     }
 
-    private void start(int node) throws IOException {
+    private void start(int node, Map<String, String> environment) throws IOException {
         Path config = directory.resolve("node" + node + ".conf");
         Files.writeString(
                 config,
@@ -106,7 +123,9 @@ final class QuietCluster implements AutoCloseable {
                   turn { port = %d, tls-port = %d }
                 }
                 """, data(node), host(node), CLIENTS, COMPONENTS, CLUSTER, WEB, TURN, TURN + 1));
-        nodes.get(node).start(new ProcessBuilder(program("trestle"), "run", "--config", config.toString()), log(node));
+        ProcessBuilder builder = new ProcessBuilder(program("trestle"), "run", "--config", config.toString());
+        builder.environment().putAll(environment);
+        nodes.get(node).start(builder, log(node));
     }
 
     private String program(String name) {
@@ -151,8 +170,41 @@ final class QuietCluster implements AutoCloseable {
         return -1;
     }
 
+    List<Long> ids() {
+        return nodes.stream().flatMap(node -> node.ids().stream()).toList();
+    }
+
+    /** The highest that a log names. Nodes are not asked: a command would cost them memory. */
+    long term() throws IOException {
+        long term = 0;
+        for (int i = 0; i < nodes.size(); i++) {
+            Matcher named = TERM.matcher(Files.readString(log(i)));
+            while (named.find()) {
+                term = Math.max(term, Long.parseLong(named.group(1)));
+            }
+        }
+        return term;
+    }
+
+    /** From the first line of a log to its last; the shortest. */
+    Duration lived() throws IOException {
+        List<Duration> lived = new ArrayList<>();
+        for (int i = 0; i < nodes.size(); i++) {
+            List<Instant> times = TIME.matcher(Files.readString(log(i)))
+                    .results()
+                    .map(time -> Instant.parse(time.group()))
+                    .toList();
+            lived.add(Duration.between(times.get(0), times.get(times.size() - 1)));
+        }
+        return Collections.min(lived);
+    }
+
     @Override
     public void close() throws IOException {
+        stop();
+    }
+
+    void stop() throws IOException {
         for (ServerProcess node : nodes) {
             node.stop();
         }

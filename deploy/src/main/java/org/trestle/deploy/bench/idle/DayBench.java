@@ -1,0 +1,104 @@
+package org.trestle.deploy.bench.idle;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.Cost;
+
+/** {@code deploy/bench day}. */
+public final class DayBench {
+    private static final int MINUTES = 60;
+
+    private static final String USAGE = """
+            usage: deploy/bench day [OPTION]...
+              --hours N     how long the nodes run, by their clocks (default 24)
+              --faster N    their clocks run N times as fast (default 16); 1 is a real day
+              --output DIR  where the table goes (default docs/bench)
+            """;
+
+    private DayBench() {}
+
+    private record Options(int hours, int faster, Path output) {
+        static Options of(List<String> words) {
+            int hours = 24;
+            int faster = 16;
+            Path output = Path.of("docs/bench");
+            Iterator<String> rest = words.iterator();
+            while (rest.hasNext()) {
+                String word = rest.next();
+                switch (word) {
+                    case "--hours" -> hours = Integer.parseInt(rest.next());
+                    case "--faster" -> faster = Integer.parseInt(rest.next());
+                    case "--output" -> output = Path.of(rest.next());
+                    default -> throw new IllegalArgumentException("there is no option " + word);
+                }
+            }
+            if (hours < 1 || faster < 1) {
+                throw new IllegalArgumentException("--hours and --faster are 1 or more");
+            }
+            return new Options(hours, faster, output);
+        }
+    }
+
+    /** Arguments: the distribution, a directory for what the nodes write, then the options. */
+    public static void main(String[] words) {
+        List<String> all = List.of(words);
+        Options options;
+        try {
+            options = Options.of(all.subList(2, all.size()));
+        } catch (IllegalArgumentException | NoSuchElementException wrong) {
+            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+            System.exit(2);
+            return;
+        }
+        try {
+            Files.createDirectories(options.output); // what cannot be had is said now, and not after a day
+            String page =
+                    measured(Path.of(words[0]), Path.of(words[1]), options).page();
+            System.out.println(page);
+            Files.writeString(options.output.resolve("day.md"), page);
+        } catch (IOException failed) {
+            System.err.println("bench: " + (failed instanceof FileSystemException ? failed : failed.getMessage()));
+            System.exit(1);
+        }
+    }
+
+    private static Day measured(Path distribution, Path scratch, Options options) throws IOException {
+        Map<String, String> clock = FastClock.environment(options.faster);
+        try (QuietCluster cluster = QuietCluster.form(distribution, scratch)) {
+            cluster.restartAll(clock);
+            List<Long> processes = cluster.ids();
+            long term = cluster.term();
+            List<List<Long>> memory = watched(cluster, options);
+            long elections = cluster.term() - term;
+            cluster.stop();
+            FastClock.tidy(processes);
+            return new Day(options.faster, cluster.lived(), elections, memory);
+        }
+    }
+
+    private static List<List<Long>> watched(QuietCluster cluster, Options options) throws IOException {
+        List<List<Long>> memory = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        for (int minute = 1; minute <= options.hours * MINUTES; minute++) {
+            IdleBench.pause(Duration.ofMinutes(1).dividedBy(options.faster));
+            List<Long> now = cluster.costs().stream()
+                    .map(Cost::memoryBytes)
+                    .map(bytes -> bytes >> 20)
+                    .toList();
+            for (int node = 0; node < now.size(); node++) {
+                memory.get(node).add(now.get(node));
+            }
+            if (minute % MINUTES == 0) {
+                System.out.println("hour " + minute / MINUTES + ": " + now + " MiB, term " + cluster.term());
+            }
+        }
+        return memory;
+    }
+}

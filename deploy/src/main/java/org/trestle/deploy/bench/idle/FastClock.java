@@ -1,0 +1,52 @@
+package org.trestle.deploy.bench.idle;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Lets the clocks of a node run faster, and its waits end sooner, by libfaketime. */
+final class FastClock {
+    private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
+
+    private FastClock() {}
+
+    /** What a node needs in its environment; nothing for once as fast. */
+    static Map<String, String> environment(int times) throws IOException {
+        if (times == 1) {
+            return Map.of();
+        }
+        return Map.of(
+                "LD_PRELOAD",
+                library().toString(),
+                "FAKETIME",
+                "+0 x" + times,
+                "FAKETIME_DONT_FAKE_MONOTONIC",
+                "0",
+                // Without it Java's threads wait by the real clock for a time of the fast one.
+                "FAKETIME_FORCE_MONOTONIC_FIX",
+                "1",
+                // Netty then waits with a timerfd, and not in epoll_pwait2, which libfaketime does not know.
+                "TRESTLE_JAVA_OPTS",
+                "-Dio.netty.channel.epoll.epollWaitThreshold=0 "
+                        + System.getenv().getOrDefault("TRESTLE_JAVA_OPTS", ""));
+    }
+
+    /** Removes what libfaketime leaves of processes that have become another program, as a node's script does. */
+    static void tidy(List<Long> ended) throws IOException {
+        for (long process : ended) {
+            Files.deleteIfExists(Path.of("/dev/shm/faketime_shm_" + process));
+            Files.deleteIfExists(Path.of("/dev/shm/sem.faketime_sem_" + process));
+        }
+    }
+
+    private static Path library() throws IOException {
+        try (Stream<Path> found = Files.find(Path.of("/usr/lib"), 3, (path, type) -> path.endsWith(LIBRARY))) {
+            return found.findFirst()
+                    .orElseThrow(() -> new IOException("a faster clock needs " + LIBRARY
+                            + ": apt-get install libfaketime; or wait for the real one: --faster 1"));
+        }
+    }
+}
