@@ -52,7 +52,7 @@ record Day(int faster, Duration lived, long elections, List<List<Long>> mebibyte
                 ? "Their clocks are the real ones."
                 : "**The hours are not real ones:** by libfaketime the nodes' clocks run " + faster
                         + " times as fast, so they do all the heartbeats, checks and collections of that time, but each takes "
-                        + faster + " times as long to them.";
+                        + faster + " times as long to them, and a short pause of the machine begins an election.";
     }
 
     private String row(int node, List<Integer> hours) {
