@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixEngine;
 import org.trestle.cluster.time.SystemTimers;
@@ -56,9 +57,10 @@ final class Footing {
         loops = loops();
         started.add("event loops", () -> finish(loops));
         EventLoop loop = loops.next();
-        timers = new SystemTimers(loop);
         metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         started.add("metrics", metrics::close);
+        // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
+        timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 
         CompletionStage<ClusterNode> opening =
                 ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);

@@ -6,6 +6,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.alarms.Alarms;
 import org.trestle.node.alarms.AllAlarms;
 import org.trestle.node.alarms.BridgeAlarms;
+import org.trestle.node.alarms.BudgetAlarms;
 import org.trestle.node.alarms.CertificateAlarms;
 import org.trestle.node.alarms.ClockAlarms;
 import org.trestle.node.alarms.ClusterAlarms;
@@ -13,6 +14,7 @@ import org.trestle.node.alarms.MachineAlarms;
 import org.trestle.node.alarms.OtherRelayAlarms;
 import org.trestle.node.alarms.RelayAlarms;
 import org.trestle.node.alarms.ServiceAlarms;
+import org.trestle.node.alarms.TaskAlarms;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.doctor.Clocks;
 import org.trestle.node.doctor.Machine;
@@ -67,6 +69,8 @@ final class Oversight {
                         new MachineAlarms(config.node().name(), () -> Machine.now(config.data())),
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::trouble),
                         new DrainAlarms(cluster),
+                        new BudgetAlarms(config.node().name(), footing.metrics, timers::nanos),
+                        new TaskAlarms(config.node().name(), footing.metrics),
                         syslog),
                 timers);
         allAlarms = new AllAlarms(alarms, cluster);

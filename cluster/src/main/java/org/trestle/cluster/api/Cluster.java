@@ -12,6 +12,9 @@ public interface Cluster {
     /** From this one on an heir says that it is willing, outlasts its own epochs, and can be asked for a session more than once. */
     int LASTING_HEIRS = 4;
 
+    /** From this feature level on, all members apply the same quotas to the replicated state and can hand sessions over. */
+    int RESOURCE_LIMITS = 5;
+
     NodeId self();
 
     Tables tables();

@@ -18,7 +18,7 @@ final class Levels {
     static final int HEIRS = 2;
 
     /** Of this release. */
-    static final int OWN = Cluster.LASTING_HEIRS;
+    static final int OWN = Cluster.RESOURCE_LIMITS;
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";

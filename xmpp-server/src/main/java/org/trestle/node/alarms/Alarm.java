@@ -41,6 +41,12 @@ public record Alarm(String type, String about, String reason, String words, Stri
     /** A node will soon be unable to take connections. */
     public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
 
+    /** A node-wide budget is nearly full, or has refused requests. {@link #about} is the node, a slash and the budget. */
+    public static final String BUDGET_EXHAUSTED = "budgetExhausted";
+
+    /** A background task is failing. {@link #about} is the node, a slash and the task. */
+    public static final String TASK_FAILING = "backgroundTaskFailing";
+
     /** The clock of a node differs from those of the others. */
     public static final String CLOCK_OFF = "clockOff";
 

@@ -95,7 +95,7 @@ public final class AlarmCommands implements Capability {
                     Alarm.CERTIFICATE_NOT_RENEWED,
                     Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), words, alarm.cure());
             case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED -> new Finding(Layer.SERVICE, Set.of(), words, alarm.cure());
-            case Alarm.DISK_FULL, Alarm.DESCRIPTORS_USED, Alarm.CLOCK_OFF ->
+            case Alarm.DISK_FULL, Alarm.DESCRIPTORS_USED, Alarm.CLOCK_OFF, Alarm.BUDGET_EXHAUSTED, Alarm.TASK_FAILING ->
                 new Finding(Layer.MACHINE, Set.of(), words, alarm.cure());
             default -> new Finding(Layer.LOGIN, Set.of(), words, alarm.cure());
         };

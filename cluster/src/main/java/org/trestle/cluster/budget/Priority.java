@@ -1,0 +1,27 @@
+package org.trestle.cluster.budget;
+
+/**
+ * How far a consumer is trusted, from least to most. A consumer is admitted only while the total use of a budget stays
+ * within the share of its priority, so the remainder is reserved for the higher priorities.
+ */
+public enum Priority {
+    /** A peer that has not logged in. */
+    UNAUTHENTICATED(50),
+    /** An anonymous session or a guest account. */
+    ANONYMOUS(70),
+    /** A registered account. */
+    ACCOUNT(90),
+    /** Operators, call bridges, the Jitsi focus and calls in progress. */
+    RESERVED(100);
+
+    private final int percent;
+
+    Priority(int percent) {
+        this.percent = percent;
+    }
+
+    /** Returns the total use up to which this priority is admitted to a budget with the given limit. */
+    public long shareOf(long limit) {
+        return limit / 100 * percent + limit % 100 * percent / 100;
+    }
+}

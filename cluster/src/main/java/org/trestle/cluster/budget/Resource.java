@@ -1,0 +1,57 @@
+package org.trestle.cluster.budget;
+
+import java.util.Locale;
+
+/** Every resource that has a node-wide {@link Budget}. {@code docs/limits.md} must list each of them. */
+public enum Resource {
+    // The replicated state and rooms.
+    STATE(Unit.BYTES, "the replicated state", "remove data that is not needed, or " + Remedy.MORE_HEAP),
+
+// Sessions and routing.
+
+// HTTP and other transports before login.
+
+// Connections and admission control.
+;
+
+    /** What a budget counts. */
+    public enum Unit {
+        BYTES,
+        COUNT
+    }
+
+    /** Advice that several resources share. */
+    private static final class Remedy {
+        static final String MORE_HEAP =
+                "give the nodes a larger heap (-Xmx in TRESTLE_JAVA_OPTS) and restart them one at a time";
+    }
+
+    private final Unit unit;
+    private final String description;
+    private final String remedy;
+
+    Resource(Unit unit, String description, String remedy) {
+        this.unit = unit;
+        this.description = description;
+        this.remedy = remedy;
+    }
+
+    /** Returns the value of the {@code budget} tag in metrics. It must not change once it has been released. */
+    public String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    public Unit unit() {
+        return unit;
+    }
+
+    /** Returns a noun phrase that completes "the budget for ...". */
+    public String description() {
+        return description;
+    }
+
+    /** Returns what an operator should do when the budget is exhausted. Commands are in double quotes. */
+    public String remedy() {
+        return remedy;
+    }
+}
