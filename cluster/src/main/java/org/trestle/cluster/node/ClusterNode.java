@@ -52,6 +52,7 @@ public final class ClusterNode implements Cluster, Membership {
     private static final Duration STANDING = Duration.ofSeconds(2);
 
     private final Parts parts;
+    private final Tables declaredTables;
     private final NodeHost host;
     private final MembershipCommands commands;
     private final ExecutorService files;
@@ -59,6 +60,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     private ClusterNode(Parts parts, NodeHost host, ExecutorService files, CrashPoint crashes) {
         this.parts = parts;
+        this.declaredTables = parts.tables().declaredOnly();
         this.host = host;
         this.files = files;
         this.commands = new MembershipCommands(host, parts.links().guests(), parts.trust(), crashes);
@@ -209,7 +211,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public Tables tables() {
-        return parts.tables();
+        return declaredTables;
     }
 
     @Override

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -23,17 +24,35 @@ public final class StateTables implements Tables {
     private final Supplier<ReplicatedLog> log;
     private final Everywhere others;
     private final Submission submission;
+    private final boolean declaredOnly;
 
     /** {@code log} is asked at each write, for a node that joins or leaves changes its log. */
     public StateTables(ClusterState state, Supplier<ReplicatedLog> log, Everywhere others) {
+        this(state, log, others, false);
+    }
+
+    private StateTables(ClusterState state, Supplier<ReplicatedLog> log, Everywhere others, boolean declaredOnly) {
+        this.declaredOnly = declaredOnly;
         this.state = state;
         this.log = log;
         this.others = others;
         this.submission = new Submission(log);
     }
 
+    /** Returns a view of the same tables that refuses to write a table which is missing from {@link TableCatalog}. */
+    public StateTables declaredOnly() {
+        return new StateTables(state, log, others, true);
+    }
+
+    private void checkDeclared(Change change) {
+        if (declaredOnly) {
+            TableCatalog.requireDeclared(change);
+        }
+    }
+
     @Override
     public CompletionStage<Outcome> commit(Change change) {
+        checkDeclared(change);
         TableView.checkDistinct(change);
         return submit(new Command.Write(change));
     }
@@ -49,6 +68,7 @@ public final class StateTables implements Tables {
 
     @Override
     public CompletionStage<Void> stage(String name, int number, Change piece) {
+        checkDeclared(piece);
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (Change part : Staged.put(name, number, piece)) {
             done = done.thenCompose(before -> commit(part)).thenAccept(there -> {});

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,14 @@ final class StandAloneTest {
     @AfterEach
     void stop() {
         grounds.close();
+    }
+
+    @Test
+    void refusesToWriteAnUndeclaredTable() throws Exception {
+        ClusterNode node = grounds.open(grounds.settings(data, 1));
+        Change change = Change.of().put("forgotten", "key", new byte[1]).build();
+        assertThrows(IllegalStateException.class, () -> node.tables().commit(change));
+        assertThrows(IllegalStateException.class, () -> node.tables().stage("large", 0, change));
     }
 
     @Test

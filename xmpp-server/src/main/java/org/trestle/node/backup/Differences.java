@@ -51,12 +51,24 @@ final class Differences {
         left.removeIf(table -> !Kinds.isSaved(table));
         while (!backup.table().isEmpty()) {
             left.remove(backup.table());
-            table(backup, now.rows(backup.table()));
+            if (Kinds.isSaved(backup.table())) {
+                table(backup, now.rows(backup.table()));
+            } else {
+                skipTable(backup);
+            }
         }
         for (String table : left) {
             for (Iterator<Row> rows = now.rows(table); rows.hasNext(); ) {
                 missing(rows.next());
             }
+        }
+    }
+
+    /** Backups of earlier releases contain live state, such as the occupants of rooms. */
+    private static void skipTable(BackupReader backup) throws IOException {
+        Row row = backup.next();
+        while (row != null) {
+            row = backup.next();
         }
     }
 

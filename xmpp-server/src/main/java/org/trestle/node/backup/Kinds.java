@@ -1,41 +1,25 @@
 package org.trestle.node.backup;
 
-import java.util.Set;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
 
-/** What the replicated tables hold, as far as a backup makes a difference. A table that is not named here is saved, and goes back. */
+/** Answers how a backup treats a table, according to {@link TableCatalog}. */
 final class Kinds {
     /** The first in a file: whose rows the others are is known from it. */
     static final String ACCOUNTS = "users";
 
-    /**
-     * What belongs to one cluster, or to this hour: its members and keys, who is logged
-     * in to pages or reads messages, where relays are.
-     */
-    private static final Set<String> PRESENT = Set.of(
-            "cluster",
-            ".staged",
-            ".page-sessions",
-            ".turn-relays",
-            ".acme-challenges",
-            Accounts.BELONGINGS + "offline-taker");
-
-    /**
-     * Of use in a new cluster, but never taken back in one that runs: messages that wait would come twice, or never, and a
-     * certificate may have ended.
-     */
-    private static final Set<String> RUNNING =
-            Set.of(".turn-revoked", ".acme", Accounts.BELONGINGS + "offline", Accounts.BELONGINGS + "last-seen");
-
     private Kinds() {}
 
+    /** Whether a backup contains the table. A table that this release does not know is treated as live state. */
     static boolean isSaved(String table) {
-        return !PRESENT.contains(table);
+        TableKind kind = TableCatalog.kindOf(table);
+        return kind != null && kind != TableKind.LIVE_STATE;
     }
 
-    /** Whether its rows stay as they are while their account does. */
+    /** Whether a rollback leaves the rows of the table unchanged as long as their account exists. */
     static boolean isRunning(String table) {
-        return RUNNING.contains(table);
+        return TableCatalog.kindOf(table) == TableKind.DURABLE_STATE;
     }
 
     /** Whose row it is; the empty text when it is nobody's. */

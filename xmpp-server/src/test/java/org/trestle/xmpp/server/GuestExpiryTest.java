@@ -38,7 +38,7 @@ final class GuestExpiryTest {
         TestCluster.Node node = cluster.node(0);
         got(node.accounts.addGuest(jid, "one", cluster.timers.now().plus(life)));
         got(node.tables.commit(
-                Change.of().put("of-account.things", jid + "/1", new byte[1]).build()));
+                Change.of().put("of-account.blocking", jid + "/1", new byte[1]).build()));
     }
 
     @Test
@@ -50,7 +50,7 @@ final class GuestExpiryTest {
         cluster.timers.advance(Duration.ofSeconds(1));
         for (TestCluster.Node node : cluster.nodes) {
             assertFalse(node.accounts.exists(GUEST));
-            assertEquals(List.of(), node.tables.rows("of-account.things"));
+            assertEquals(List.of(), node.tables.rows("of-account.blocking"));
         }
         StreamError error = guest.ended();
         assertNotNull(error);
@@ -102,13 +102,13 @@ final class GuestExpiryTest {
         cluster.node(0).leads = true;
         cluster.timers.advance(HOUR);
         assertEquals(1, cluster.node(2).accounts.list().size());
-        assertEquals(1, cluster.node(2).tables.rows("of-account.things").size());
+        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size());
     }
 
     @Test
     void theLeaderSweepsUpWhatWasWrittenTooLate() throws Exception {
         CompletableFuture<Void> gone = new CompletableFuture<>();
-        cluster.node(2).tables.watch("of-account.late", (before, after) -> {
+        cluster.node(2).tables.watch("of-account.other-form", (before, after) -> {
             if (after == null) {
                 gone.complete(null);
             }
@@ -116,12 +116,12 @@ final class GuestExpiryTest {
         got(cluster.node(0)
                 .tables
                 .commit(Change.of()
-                        .put("of-account.late", "former@" + TestCluster.DOMAIN, new byte[1])
+                        .put("of-account.other-form", "former@" + TestCluster.DOMAIN, new byte[1])
                         .build()));
         cluster.node(1).leads = true;
         cluster.timers.advance(GuestExpiry.SWEEP);
         got(gone);
-        assertEquals(1, cluster.node(2).tables.rows("of-account.things").size(), "of a guest who is still there");
+        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size(), "of a guest who is still there");
     }
 
     private static <T> T got(CompletionStage<T> stage) throws Exception {

@@ -249,7 +249,7 @@ final class TestCluster implements AutoCloseable {
             end = log.end(id);
             state = log.join(id);
             Everywhere others = log::everywhere;
-            tables = new StateTables(state, () -> end, others);
+            tables = new StateTables(state, () -> end, others).declaredOnly();
             directory = new StateDirectory(state, () -> end, () -> id, others);
             heirs = new StateHeirs(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);

@@ -1,0 +1,94 @@
+package org.trestle.cluster.api;
+
+import static org.trestle.cluster.api.TableKind.CONFIGURATION;
+import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
+import static org.trestle.cluster.api.TableKind.LIVE_STATE;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Declares every replicated table as configuration or live state. {@link Cluster#tables()} refuses to write a table that
+ * is missing here, so a new table cannot be used until its behavior in a backup has been decided.
+ */
+public final class TableCatalog {
+    private static final Map<String, TableKind> KINDS = Map.ofEntries(
+            // The cluster and its nodes.
+            Map.entry("cluster", LIVE_STATE),
+            Map.entry(".staged", LIVE_STATE),
+            Map.entry("draining", LIVE_STATE),
+            Map.entry("alarms-told", LIVE_STATE),
+            Map.entry("migrations", DURABLE_STATE),
+            Map.entry("settings", CONFIGURATION),
+            Map.entry("domains", CONFIGURATION),
+            Map.entry("older-api", CONFIGURATION),
+
+            // Certificates. One that is rolled back might have expired.
+            Map.entry(".acme", DURABLE_STATE),
+            Map.entry(".acme-challenges", LIVE_STATE),
+
+            // Operators and call bridges.
+            Map.entry("operators", CONFIGURATION),
+            Map.entry("operators.ssh", CONFIGURATION),
+            Map.entry(".page-sessions", LIVE_STATE),
+            Map.entry("callbridges", CONFIGURATION),
+            Map.entry("callbridge-grants", CONFIGURATION),
+
+            // Accounts.
+            Map.entry(".auth", CONFIGURATION),
+            Map.entry("users", CONFIGURATION),
+            Map.entry("deleted-names", DURABLE_STATE),
+            Map.entry("of-account.other-form", CONFIGURATION),
+            Map.entry("of-account.standing", CONFIGURATION),
+            Map.entry("of-account.rosters", CONFIGURATION),
+            Map.entry("of-account.blocking", CONFIGURATION),
+            Map.entry("of-account.last-seen", DURABLE_STATE),
+            Map.entry("of-account.offline", DURABLE_STATE),
+            Map.entry("of-account.offline-taker", LIVE_STATE),
+
+            // Rooms. The kind applies to the rows of persistent rooms; all rows of a temporary room are live state.
+            Map.entry("room-services", CONFIGURATION),
+            Map.entry("rooms", CONFIGURATION),
+            Map.entry("of-room.names", CONFIGURATION),
+            Map.entry("of-room.vcard", CONFIGURATION),
+            Map.entry("room-events", DURABLE_STATE),
+            Map.entry("room-occupants", LIVE_STATE),
+
+            // Jitsi Meet.
+            Map.entry("jitsi", CONFIGURATION),
+            Map.entry("jitsi-tokens", CONFIGURATION),
+            Map.entry("of-room.begun", LIVE_STATE),
+            Map.entry("of-room.av-moderation", LIVE_STATE),
+            Map.entry("of-room.breakout", LIVE_STATE),
+            Map.entry("of-room.files", LIVE_STATE),
+            Map.entry("of-room.metadata", LIVE_STATE),
+            Map.entry("of-room.polls", LIVE_STATE),
+            Map.entry("of-room.speaker-stats", LIVE_STATE),
+
+            // TURN. A rollback must not make a revoked credential valid again.
+            Map.entry("turn-users", CONFIGURATION),
+            Map.entry("turn-keys", CONFIGURATION),
+            Map.entry(".turn-keys", CONFIGURATION),
+            Map.entry("turn-settings", CONFIGURATION),
+            Map.entry("turn-servers", CONFIGURATION),
+            Map.entry(".turn-revoked", DURABLE_STATE),
+            Map.entry(".turn-revocations", DURABLE_STATE),
+            Map.entry(".turn-relays", LIVE_STATE));
+
+    private TableCatalog() {}
+
+    /** Returns the kind of a table, or null if this release does not know the table. */
+    public static @Nullable TableKind kindOf(String table) {
+        return KINDS.get(table);
+    }
+
+    /** Throws {@link IllegalStateException} if the change puts a row into an undeclared table. Deletions are allowed. */
+    public static void requireDeclared(Change change) {
+        for (Change.Op op : change.ops()) {
+            if (!op.delete() && !KINDS.containsKey(op.table())) {
+                throw new IllegalStateException("the replicated table \"" + op.table()
+                        + "\" is not declared; add it to TableCatalog as configuration or live state");
+            }
+        }
+    }
+}
