@@ -2,6 +2,7 @@ package org.trestle.xmpp.component;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
@@ -38,7 +39,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
     /** {@code name} is that of the call bridge, {@code server} the local domain that it is below. */
     ComponentConnection(
             String id, String name, DomainJid domain, DomainJid server, XmppStream stream, Components components) {
-        super(id, stream, components.context());
+        super(id, Priority.RESERVED, stream, components.context());
         this.name = name;
         this.domain = domain;
         this.server = server;

@@ -31,6 +31,7 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.PendingUnbinds;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.SessionLimits;
@@ -139,6 +140,8 @@ final class ServerCore {
                 parts.registry());
         RouteHooks hooks = new RouteHooks();
         features = new FeatureHost(Features.all(), site, hooks, new ToRouter(), connected, parts.product());
+        PeerPriorities priorities =
+                new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isNeeded);
         router = new Router(new RouterParts(
                 cluster, domains, endpoints, names::isComponent, features, hooks, parts.limits(), parts.registry()));
         heir = new HeirLink(cluster, endpoints, router, timers, parts.limits().management());
@@ -160,7 +163,8 @@ final class ServerCore {
                 cluster.directory()::position,
                 new SessionMeters(parts.registry()),
                 parts.logins(),
-                heir);
+                heir,
+                priorities);
         sessions = new Sessions(cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features);
         components = new Components(cluster, names, endpoints, unbinds, context);
         domains.onGone(this::gone);

@@ -50,7 +50,7 @@ public final class ClientSession extends Endpoint {
     private long returnedAt;
 
     ClientSession(String id, FullJid jid, XmppStream stream, Sessions sessions) {
-        super(id, stream, sessions.context());
+        super(id, sessions.context().priorities().of(jid), stream, sessions.context());
         this.jid = jid;
         this.query = stream.query();
         this.sessions = sessions;

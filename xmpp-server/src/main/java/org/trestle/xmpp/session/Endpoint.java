@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -35,6 +36,7 @@ public abstract class Endpoint implements Source, StreamListener {
     public static final String COMPONENT_AUDIENCE = "@";
 
     private final String id;
+    private final Priority priority;
     private final EventLoop loop;
     private final SessionContext context;
     private final long since;
@@ -46,8 +48,9 @@ public abstract class Endpoint implements Source, StreamListener {
     private volatile boolean closed;
     private volatile boolean parting;
 
-    protected Endpoint(String id, XmppStream stream, SessionContext context) {
+    protected Endpoint(String id, Priority priority, XmppStream stream, SessionContext context) {
         this.id = id;
+        this.priority = priority;
         this.loop = stream.loop();
         this.context = context;
         this.since = context.timers().now().toEpochMilli();
@@ -66,6 +69,11 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** The address that stanzas from this endpoint have, or, for a component, that of its domain. */
     public abstract Jid address();
+
+    /** Returns the priority that {@link PeerPriorities} gave this endpoint when it was created on this node. */
+    public final Priority priority() {
+        return priority;
+    }
 
     /** By what name the presence that this endpoint has is remembered: its own, unless another can take its place. */
     public String audience() {

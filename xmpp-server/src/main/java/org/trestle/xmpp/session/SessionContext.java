@@ -18,7 +18,8 @@ public record SessionContext(
         LongSupplier position,
         SessionMeters meters,
         LoginWatch logins,
-        Copies copies) {
+        Copies copies,
+        PeerPriorities priorities) {
 
     /** Monotonic time, for intervals. */
     public long nanos() {

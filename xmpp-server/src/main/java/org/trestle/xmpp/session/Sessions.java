@@ -16,8 +16,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -91,6 +93,11 @@ public final class Sessions implements StreamHost, AutoCloseable {
 
     SessionContext context() {
         return context;
+    }
+
+    /** Returns the priority of an address, whether or not it has a session. */
+    public Priority priorityOf(Jid address) {
+        return context.priorities().of(address);
     }
 
     /** Sessions of this node. */

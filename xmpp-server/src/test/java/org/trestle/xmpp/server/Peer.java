@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -325,6 +326,11 @@ final class Peer {
             assertNotNull(enabled);
             return enabled.id();
         });
+    }
+
+    /** Returns the server's side of this peer. */
+    Endpoint endpoint() {
+        return assertInstanceOf(Endpoint.class, listener);
     }
 
     StreamManagement management() {

@@ -1,0 +1,48 @@
+package org.trestle.xmpp.session;
+
+import java.util.function.Predicate;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** Decides how far the owner of an address is trusted with node-wide budgets. Every node gives the same answer. Thread-safe. */
+public final class PeerPriorities {
+    private final Accounts accounts;
+    private final Predicate<String> isLocalDomain;
+    private final Predicate<String> isComponent;
+    private final Predicate<BareJid> isInfrastructure;
+
+    /**
+     * @param isComponent whether a domain belongs to a call bridge
+     * @param isInfrastructure whether an account belongs to a program that calls depend on, such as the Jitsi focus
+     */
+    public PeerPriorities(
+            Accounts accounts,
+            Predicate<String> isLocalDomain,
+            Predicate<String> isComponent,
+            Predicate<BareJid> isInfrastructure) {
+        this.accounts = accounts;
+        this.isLocalDomain = isLocalDomain;
+        this.isComponent = isComponent;
+        this.isInfrastructure = isInfrastructure;
+    }
+
+    /**
+     * Returns the priority of an address. This reads replicated tables, so prefer {@link Endpoint#priority} on the message path.
+     * An address in a room has the lowest priority, because anybody may be behind it.
+     */
+    public Priority of(Jid address) {
+        if (!isLocalDomain.test(address.domain())) {
+            return isComponent.test(address.domain()) ? Priority.RESERVED : Priority.ANONYMOUS;
+        }
+        if (!(address.bare() instanceof BareJid account)) {
+            return Priority.RESERVED; // The server itself.
+        }
+        String name = account.toString();
+        if (accounts.isAnonymous(name) || accounts.standing(name).expiry() != null) {
+            return Priority.ANONYMOUS;
+        }
+        return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;
+    }
+}
