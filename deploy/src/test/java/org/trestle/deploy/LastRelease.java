@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * same time wait for one of them.
  */
 final class LastRelease {
-    static final String COMMIT = "90b4bfa";
+    static final String COMMIT = "f69d8dc0";
 
     private static final Path SOURCES =
             NodeProcess.DISTRIBUTION.resolveSibling("released-" + COMMIT).normalize();

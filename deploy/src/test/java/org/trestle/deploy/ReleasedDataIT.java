@@ -2,22 +2,47 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jivesoftware.smack.XMPPException.XMPPErrorException;
+import org.jivesoftware.smack.packet.Message;
+import org.jivesoftware.smack.packet.StanzaError;
 import org.jivesoftware.smack.roster.RosterEntry;
+import org.jivesoftware.smackx.muc.Affiliate;
+import org.jivesoftware.smackx.muc.MultiUserChat;
+import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.jivesoftware.smackx.vcardtemp.VCardManager;
+import org.jivesoftware.smackx.vcardtemp.packet.VCard;
+import org.jose4j.jws.AlgorithmIdentifiers;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.keys.HmacKey;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.jxmpp.jid.impl.JidCreate;
+import org.jxmpp.jid.parts.Resourcepart;
 
-/** What a released version has stored opens whole. Three nodes of that version were stopped, and their folders kept. */
+/** Data directories and backups that a released version wrote open completely in this version. */
 @Timeout(400)
 final class ReleasedDataIT {
-    /** The ports of the cluster that the data is from: its members look for each other there. */
+    /** The first port of the cluster that wrote the data. Its members look for each other there. */
     private static final int BASE = 21000;
+
+    private static final Path SURFACE = Path.of("../xmpp-server/src/test/resources/released/surface-f69d8dc0.txt");
 
     @TempDir
     Path directory;
@@ -31,10 +56,14 @@ final class ReleasedDataIT {
         }
     }
 
-    private void open(String archive) throws Exception {
+    private void unpack(String archive) throws Exception {
         Path file =
                 Path.of(ReleasedDataIT.class.getResource("/released/" + archive).toURI());
         Shell.run("tar", "-xzf", file.toString(), "-C", directory.toString());
+    }
+
+    private void open(String archive) throws Exception {
+        unpack(archive);
         for (int i = 1; i <= 3; i++) {
             nodes.add(new NodeProcess(directory.resolve("node" + i), "node" + i, "127.0.0." + i, BASE, List.of()));
         }
@@ -85,5 +114,166 @@ final class ReleasedDataIT {
                             .sorted()
                             .toList());
         }
+    }
+
+    @Test
+    void featureLevelFour() throws Exception {
+        open("data-f69d8dc0.tar.gz");
+        says(nodes.get(0), "dns", "pinned.example. 300 IN A 192.0.2.7");
+        for (NodeProcess node : nodes) {
+            hasTheSettingsOfLevelFour(node);
+        }
+        hasTheUserDataOfLevelFour(nodes.get(1));
+        hasTheReleasedRoutesAndMetrics(nodes.get(2));
+    }
+
+    @Test
+    void theBackupOfFeatureLevelFourIsRestored() throws Exception {
+        unpack("data-f69d8dc0.tar.gz");
+        Path passphrase = Files.writeString(directory.resolve("passphrase"), "a long passphrase here\n");
+        NodeProcess node = new NodeProcess(directory.resolve("restored"), "node1", "127.0.0.1", BASE, List.of());
+        nodes.add(node);
+        node.start();
+        node.awaitConsole();
+        Shell.run(
+                NodeProcess.DISTRIBUTION.resolve("bin/backup").toString(),
+                "restore",
+                directory.resolve("released.bak").toString(),
+                "--password-file",
+                passphrase.toString(),
+                "--node",
+                node.directory().toString());
+        hasTheSettingsOfLevelFour(node);
+        hasTheUserDataOfLevelFour(node);
+    }
+
+    private void hasTheSettingsOfLevelFour(NodeProcess node) throws Exception {
+        says(
+                node,
+                "xmpp user list",
+                "admin@trestle.test (admin)",
+                "alice@",
+                "bob@",
+                "carol@",
+                "dave@",
+                "focus@auth.meet.test");
+        says(node, "user list", "script (api)", "watcher (audit)");
+        says(node, "xmpp callbridge list --show-secrets", secret("cb1."), secret("cb2."), secret("cb3."));
+        says(node, "xmpp anonymous list", "open.test", "meet.test");
+        says(node, "xmpp muc list", "rooms.trestle.test", "conference.trestle.test: 1 room");
+        says(node, "xmpp jitsi status", "conference.meet.test", "my_app", "HS256");
+        says(node, "turn credentials list", "expressway", "epoch 1");
+        assertContains(new WebApi(node, "script", "script-password").get("/api/v1/turnServers"), "192.0.2.9");
+    }
+
+    private void hasTheUserDataOfLevelFour(NodeProcess node) throws Exception {
+        try (TestClient dave = TestClient.login(node, "dave", "dävé pw", "r");
+                TestClient alice = TestClient.login(node, "alice", secret("alice@"), "r");
+                TestClient bob = TestClient.login(node, "bob", secret("bob@"), "r")) {
+            dave.awaitBody("wait for me");
+            assertTrue(alice.roster().getGroup("Board").contains(dave.bare()));
+
+            MultiUserChat board = board(alice);
+            board.join(Resourcepart.from("alice"), "plum");
+            for (int line = 0; line < 3; line++) {
+                alice.awaitBody("line " + line);
+            }
+            alice.await("the subject", Message.class, message -> "Budget ü".equals(message.getSubject()));
+            assertEquals(
+                    "Vorstand Süd",
+                    MultiUserChatManager.getInstanceFor(alice.connection())
+                            .getRoomInfo(board.getRoom())
+                            .getName());
+            assertEquals(List.of("alice@trestle.test"), addresses(board.getOwners()));
+            assertEquals(List.of("bob@trestle.test"), addresses(board.getMembers()));
+            assertEquals(List.of("carol@trestle.test"), addresses(board.getOutcasts()));
+            VCard card = VCardManager.getInstanceFor(alice.connection()).loadVCard(board.getRoom());
+            assertNotEquals(
+                    new VCard().getChildElementXML().toString(),
+                    card.getChildElementXML().toString());
+
+            assertRefused(StanzaError.Condition.registration_required, dave, "plum");
+            assertRefused(StanzaError.Condition.not_authorized, bob, "pear");
+            board(bob).join(Resourcepart.from("bob"), "plum");
+        }
+        try (RawClient focus = RawClient.tls(node, "127.0.0.1")) {
+            focus.login("auth.meet.test", "focus", "focus-password");
+        }
+        assertContains(loginWithToken(node, "a-secret-of-at-least-thirty-two-characters"), "<success");
+        assertContains(loginWithToken(node, "another-secret-of-thirty-two-characters"), "<failure");
+    }
+
+    private static void hasTheReleasedRoutesAndMetrics(NodeProcess node) throws IOException {
+        WebApi api = new WebApi(node, "watcher", "watcher-password");
+        Set<String> present = new TreeSet<>();
+        api.get("/metrics")
+                .lines()
+                .filter(line -> line.startsWith("# TYPE "))
+                .forEach(line -> present.add("metric " + line.split(" ")[2]));
+        try (JsonParser json = new JsonFactory().createParser(api.get("/api/openapi.json"))) {
+            while (json.nextToken() != null) {
+                String[] place =
+                        json.getParsingContext().pathAsPointer().toString().split("/");
+                if (place.length == 4 && place[1].equals("paths")) {
+                    present.add("route " + place[3].toUpperCase(Locale.ROOT) + " " + place[2].replace("~1", "/"));
+                }
+            }
+        }
+        List<String> released = Files.readAllLines(SURFACE).stream()
+                .filter(line -> line.startsWith("metric ") || line.startsWith("route "))
+                .toList();
+        assertTrue(released.size() > 150, "the list of released routes and metrics is complete");
+        assertEquals(
+                List.of(),
+                released.stream().filter(line -> !present.contains(line)).toList());
+    }
+
+    /** Logs in to the Jitsi domain over BOSH with a token that is signed with the secret, and returns the response. */
+    private static String loginWithToken(NodeProcess node, String secret) throws Exception {
+        JsonWebSignature token = new JsonWebSignature();
+        token.setPayload("{\"iss\":\"my_app\",\"aud\":\"jitsi\",\"sub\":\"*\",\"room\":\"*\",\"exp\":"
+                + Instant.now().plusSeconds(600).getEpochSecond() + "}");
+        token.setAlgorithmHeaderValue(AlgorithmIdentifiers.HMAC_SHA256);
+        token.setKey(new HmacKey(secret.getBytes(StandardCharsets.UTF_8)));
+        WebApi api = new WebApi(node, "watcher", "watcher-password");
+        String path = "/http-bind?token=" + token.getCompactSerialization();
+        String body = "<body xmlns='http://jabber.org/protocol/httpbind' xmlns:xmpp='urn:xmpp:xbosh' ";
+        String created = api.post(
+                path, "text/xml", body + "rid='1' to='meet.test' wait='30' hold='1' ver='1.6' xmpp:version='1.0'/>");
+        return api.post(
+                path,
+                "text/xml",
+                body + "rid='2' sid='" + RawClient.attribute(created, "sid")
+                        + "'><auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='ANONYMOUS'>=</auth></body>");
+    }
+
+    private static MultiUserChat board(TestClient client) throws IOException {
+        return MultiUserChatManager.getInstanceFor(client.connection())
+                .getMultiUserChat(JidCreate.entityBareFrom("board@conference.trestle.test"));
+    }
+
+    private static void assertRefused(StanzaError.Condition condition, TestClient client, String password) {
+        XMPPErrorException refusal = assertThrows(
+                XMPPErrorException.class, () -> board(client).join(Resourcepart.from("visitor"), password));
+        assertEquals(condition, refusal.getStanzaError().getCondition());
+    }
+
+    private static List<String> addresses(List<Affiliate> affiliates) {
+        return affiliates.stream()
+                .map(affiliate -> affiliate.getJid().toString())
+                .toList();
+    }
+
+    private static void assertContains(String text, String part) {
+        assertTrue(text.contains(part), () -> part + " is missing from " + text);
+    }
+
+    /** Returns the password or secret from the archive's credentials file, for the name that starts with the prefix. */
+    private String secret(String prefix) throws IOException {
+        return Files.readAllLines(directory.resolve("credentials")).stream()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.split(" ")[1])
+                .findFirst()
+                .orElseThrow();
     }
 }

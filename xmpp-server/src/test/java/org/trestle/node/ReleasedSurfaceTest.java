@@ -26,8 +26,9 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.shell.Invocation;
 
 /**
- * What scripts rely on: every command, argument, flag, field of {@code --json} and option of a released version is still there.
- * {@code released/surface-*.txt} has one on each line; lines are never taken away from them.
+ * Every command, argument, flag, {@code --json} field and option of a released version still exists. The files
+ * {@code released/surface-*.txt} list one item per line, and lines are never removed from them. Routes and metrics need a
+ * running node, so {@code ReleasedDataIT} checks those.
  */
 final class ReleasedSurfaceTest {
     @TempDir
@@ -40,17 +41,22 @@ final class ReleasedSurfaceTest {
         commands = new FakeNode(data).commands();
     }
 
-    private static List<String> released(String kind) throws IOException {
-        try (InputStream file = Objects.requireNonNull(
-                ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-b93d099.txt"))) {
-            List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(line -> line.startsWith(kind + " "))
-                    .map(line -> line.substring(kind.length() + 1))
-                    .toList();
-            assertTrue(lines.size() > 40, kind);
-            return lines;
+    /** Returns the items of one kind from all releases. */
+    private static Set<String> released(String kind) throws IOException {
+        Set<String> items = new TreeSet<>();
+        for (String release : List.of("b93d099", "f69d8dc0")) {
+            try (InputStream file = Objects.requireNonNull(
+                    ReleasedSurfaceTest.class.getResourceAsStream("/released/surface-" + release + ".txt"))) {
+                List<String> lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .filter(line -> line.startsWith(kind + " "))
+                        .map(line -> line.substring(kind.length() + 1))
+                        .toList();
+                assertTrue(lines.size() > 40, kind + " in " + release);
+                items.addAll(lines);
+            }
         }
+        return items;
     }
 
     /** A released line is typed with as few and as many words as it allowed, and with each of its flags. */

@@ -29,6 +29,9 @@ final class TransportMeters {
 
     TransportMeters(MeterRegistry registry) {
         this.registry = registry;
+        // A series that exists from the start shows its first increase to a monitoring system.
+        registry.counter("cluster.transport.guests", "outcome", "answered");
+        registry.counter("cluster.transport.guests", "outcome", "refused");
         sentBytes = registry.counter("cluster.transport.sent.bytes");
         requests = registry.counter("cluster.transport.requests");
         tells = registry.counter("cluster.transport.tells");

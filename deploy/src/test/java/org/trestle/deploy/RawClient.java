@@ -1,0 +1,141 @@
+package org.trestle.deploy;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A connection that writes exactly the text it is given and reads only on request, so that it can misbehave. */
+final class RawClient implements AutoCloseable {
+    private static final int TIMEOUT_MILLIS = 20_000;
+
+    private final Socket socket;
+    private final StringBuilder unread = new StringBuilder();
+    private String jid = "";
+
+    private RawClient(Socket socket, String source, InetSocketAddress target) throws IOException {
+        this.socket = socket;
+        try {
+            // A small buffer leaves unread output in the node's memory instead of the kernel's.
+            socket.setReceiveBufferSize(16 << 10);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.setSoLinger(true, 0);
+            socket.bind(new InetSocketAddress(source, 0));
+            socket.connect(target, TIMEOUT_MILLIS);
+        } catch (IOException failed) {
+            socket.close();
+            throw failed;
+        }
+    }
+
+    /** Connects without TLS from the given source address. */
+    static RawClient plain(NodeProcess node, int port, String source) throws IOException {
+        return new RawClient(new Socket(), source, new InetSocketAddress(node.address(), port));
+    }
+
+    /** Connects to the client port with direct TLS. */
+    static RawClient tls(NodeProcess node, String source) throws IOException {
+        return new RawClient(
+                new DirectTls("xmpp-client").createSocket(),
+                source,
+                new InetSocketAddress(node.address(), node.clientPort()));
+    }
+
+    static String attribute(String xml, String name) {
+        Matcher value = Pattern.compile("\\s" + name + "=['\"]([^'\"]*)").matcher(xml);
+        if (!value.find()) {
+            throw new AssertionError("there is no attribute " + name + " in " + xml);
+        }
+        return value.group(1);
+    }
+
+    void openStream(String domain) throws IOException {
+        write("<stream:stream to='" + domain
+                + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>");
+        await("</stream:features>");
+    }
+
+    /** Authenticates, anonymously if there is no user, and binds a resource. Throws if the node refuses. */
+    void login(String domain, @Nullable String user, String password) throws IOException {
+        openStream(domain);
+        String response = user == null
+                ? "='ANONYMOUS'>="
+                : "='PLAIN'>"
+                        + Base64.getEncoder()
+                                .encodeToString(("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8));
+        write("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism" + response + "</auth>");
+        if (!await("<success[^>]*>|</failure>").startsWith("<success")) {
+            throw new IOException("the node refused to authenticate " + user);
+        }
+        openStream(domain);
+        write("<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");
+        String bound = await("(?<=<jid>)[^<]*(?=</jid>)|</error>");
+        if (bound.equals("</error>")) {
+            throw new IOException("the node refused to bind a resource for " + user);
+        }
+        jid = bound;
+    }
+
+    String jid() {
+        return jid;
+    }
+
+    void write(String text) throws IOException {
+        write(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    void write(byte[] bytes) throws IOException {
+        socket.getOutputStream().write(bytes);
+    }
+
+    /** Reads until the pattern matches, discards the input up to the end of the match, and returns the match. */
+    String await(String regex) throws IOException {
+        Pattern pattern = Pattern.compile(regex);
+        byte[] buffer = new byte[16 << 10];
+        while (true) {
+            Matcher match = pattern.matcher(unread);
+            if (match.find()) {
+                String found = match.group();
+                unread.delete(0, match.end());
+                return found;
+            }
+            int count = socket.getInputStream().read(buffer);
+            if (count < 0) {
+                throw new EOFException("the node closed the connection before " + regex + ": " + unread);
+            }
+            unread.append(new String(buffer, 0, count, StandardCharsets.ISO_8859_1));
+        }
+    }
+
+    /** Reads and discards all further input on a thread of its own, until the connection ends. */
+    void discardInput() throws IOException {
+        socket.setSoTimeout(0);
+        InputStream in = socket.getInputStream();
+        Thread reader = new Thread(() -> {
+            try {
+                in.transferTo(OutputStream.nullOutputStream());
+            } catch (IOException closed) {
+                // Either side may end the connection at any time.
+            }
+        });
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    /** Resets the connection without closing the stream. This also ends a blocked write. */
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException alreadyBroken) {
+            // The socket is released in any case.
+        }
+    }
+}
