@@ -20,6 +20,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.trestle.net.HostNames;
+import org.trestle.xmpp.xml.XmlWriter;
 
 /**
  * Goes to a node as a call bridge does, up to the handshake (XEP-0114), and leaves again: whoever shakes hands would take the place
@@ -105,7 +106,7 @@ final class BridgeKnock {
     private Step greet(Socket socket, String place) throws IOException {
         OutputStream out = socket.getOutputStream();
         out.write(("<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
-                        + " xmlns:stream='http://etherx.jabber.org/streams' to='" + jid + "'>")
+                        + " xmlns:stream='http://etherx.jabber.org/streams'" + XmlWriter.attribute("to", jid) + ">")
                 .getBytes(StandardCharsets.UTF_8));
         out.flush();
         StringBuilder answer = new StringBuilder();

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.xml.XmlWriter;
 
 /**
  * What a client and this server have agreed on at the beginning of a session (XEP-0124 7).
@@ -58,7 +59,6 @@ record BoshTerms(long first, int longest, int hold, boolean acknowledged, String
                 + (secure ? " secure='true'" : "")
                 + " authid='" + header.id() + "' xmlns:xmpp='" + BoshBody.XMPP
                 + "' xmpp:version='1.0' xmpp:restartlogic='true'"
-                // domains have no character that XML escapes
-                + (header.from() == null ? "" : " from='" + header.from() + '\'');
+                + (header.from() == null ? "" : XmlWriter.attribute("from", header.from()));
     }
 }

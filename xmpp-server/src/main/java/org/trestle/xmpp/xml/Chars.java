@@ -91,28 +91,6 @@ final class Chars {
         return value;
     }
 
-    /** Characters beyond ASCII that may begin a name (XML 1.0, fifth edition, 2.3). */
-    static boolean isNameStart(int c) {
-        return (between(c, 0xC0, 0x2FF) && c != 0xD7 && c != 0xF7)
-                || (between(c, 0x370, 0x1FFF) && c != 0x37E)
-                || between(c, 0x200C, 0x200D)
-                || between(c, 0x2070, 0x218F)
-                || between(c, 0x2C00, 0x2FEF)
-                || between(c, 0x3001, 0xD7FF)
-                || between(c, 0xF900, 0xFDCF)
-                || between(c, 0xFDF0, 0xFFFD)
-                || between(c, 0x10000, 0xEFFFF);
-    }
-
-    /** Characters beyond ASCII that may go on a name. */
-    static boolean isName(int c) {
-        return isNameStart(c) || c == 0xB7 || between(c, 0x300, 0x36F) || between(c, 0x203F, 0x2040);
-    }
-
-    private static boolean between(int c, int low, int high) {
-        return c >= low && c <= high;
-    }
-
     private static Broken notUtf8() {
         return new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the bytes are not UTF-8");
     }

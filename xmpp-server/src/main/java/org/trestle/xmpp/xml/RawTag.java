@@ -164,7 +164,7 @@ final class RawTag {
         }
         int length = Chars.length(in, at, stop);
         int codePoint = Chars.codePoint(in, at, length);
-        return (start ? Chars.isNameStart(codePoint) : Chars.isName(codePoint)) ? length : 0;
+        return XmlNames.allows(codePoint, start) ? length : 0;
     }
 
     private boolean blanks() {

@@ -63,7 +63,7 @@ public final class XmlBytes {
         String text = value;
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);
-            if (c < ASCII && !PLAIN[c]) {
+            if (c < ASCII ? !PLAIN[c] : c >= Character.MIN_SURROGATE) {
                 StringBuilder escaped = new StringBuilder();
                 XmlWriter.escape(escaped, value, true);
                 text = escaped.toString();

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.XmlWriter;
 
 /**
  * Whose call is this, and may this guest come in?
@@ -42,8 +43,11 @@ record CallQuestion(String call, String passcode, String guest) {
                     "\"call\" is the ID of a call: 1 to 64 letters of English, digits, dots, hyphens and underscores");
         }
         String passcode = field(fields, "passcode").strip();
-        if (passcode.length() > PASSCODE || passcode.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException("\"passcode\" has at most " + PASSCODE + " signs, and all can be seen");
+        if (passcode.length() > PASSCODE
+                || passcode.chars().anyMatch(Character::isISOControl)
+                || !XmlWriter.isLegal(passcode)) {
+            throw new IllegalArgumentException("\"passcode\" must have at most " + PASSCODE
+                    + " characters, and no control characters or characters that XML does not allow");
         }
         return new CallQuestion(call, passcode, guest);
     }

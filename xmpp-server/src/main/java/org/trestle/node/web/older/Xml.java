@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.XmlWriter;
 
 /** Answers in XML. */
 final class Xml {
@@ -32,20 +33,13 @@ final class Xml {
                 .forEach(attribute -> text.append(' ')
                         .append(attribute.name())
                         .append("=\"")
-                        .append(escaped(attribute.value()))
+                        .append(XmlWriter.doubleQuotable(attribute.value()))
                         .append('"'));
         if (element.content().isEmpty()) {
             return text.append("/>").toString();
         }
-        text.append('>').append(escaped(element.text()));
+        text.append('>').append(XmlWriter.doubleQuotable(element.text()));
         element.children().forEach(child -> text.append(text(child)));
         return text.append("</").append(element.name()).append('>').toString();
-    }
-
-    private static String escaped(String value) {
-        return value.replace("&", "&amp;")
-                .replace("<", "&lt;")
-                .replace(">", "&gt;")
-                .replace("\"", "&quot;");
     }
 }

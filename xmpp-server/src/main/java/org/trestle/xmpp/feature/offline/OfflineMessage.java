@@ -12,6 +12,7 @@ import org.trestle.cluster.api.UnreadableException;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.xml.XmlWriter;
 
 /**
  * A message as it is kept.
@@ -83,7 +84,7 @@ record OfflineMessage(Message message, Instant since, boolean dated) {
             return message;
         }
         byte[] before = message.payload();
-        byte[] delay = ("<delay xmlns='urn:xmpp:delay' from='" + to.domain() + "' stamp='"
+        byte[] delay = ("<delay xmlns='urn:xmpp:delay'" + XmlWriter.attribute("from", to.domain()) + " stamp='"
                         + since.truncatedTo(ChronoUnit.MILLIS) + "'>Offline Storage</delay>")
                 .getBytes(StandardCharsets.UTF_8);
         byte[] all = new byte[before.length + delay.length];

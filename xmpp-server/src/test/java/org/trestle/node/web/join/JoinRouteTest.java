@@ -193,4 +193,14 @@ final class JoinRouteTest {
             assertFalse(answer.body().contains("\\n"), answer.body());
         }
     }
+
+    @Test
+    void rejectsPasscodeThatXmlCannotRepresent() throws Exception {
+        for (String passcode : List.of("%EF%BF%BF", "a%EF%BF%BEb", "a%01b")) {
+            HttpResponse<String> response = join("1234", passcode);
+            assertEquals(400, response.statusCode(), passcode);
+            assertTrue(response.body().contains("XML does not allow"), response.body());
+        }
+        assertEquals(List.of(), asked);
+    }
 }
