@@ -10,11 +10,15 @@ import org.trestle.turn.stun.TransportAddress;
  * @param length bytes of the header
  * @param source the client; null when the proxy speaks for itself (LOCAL) or the family is not TCP over IP
  * @param destination where the client wanted to go; null as {@code source}
+ * @param relayed false if the proxy opened the connection for itself, for example as a health check
+ * @param clientTls whether the proxy reports that it terminated the client's TLS (PP2_TYPE_SSL)
  */
 public record ProxyHeader(
         int length,
         @Nullable TransportAddress source,
-        @Nullable TransportAddress destination) {
+        @Nullable TransportAddress destination,
+        boolean relayed,
+        boolean clientTls) {
 
     /** Bytes that are always there. */
     static final int FIXED = 16;
@@ -25,9 +29,11 @@ public record ProxyHeader(
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
     private static final int TCP_IPV4 = 0x11;
     private static final int TCP_IPV6 = 0x21;
+    private static final int TYPE_SSL = 0x20;
+    private static final int CLIENT_SSL = 0x01;
 
     /** Not a header, or one of another version, or one that is too long. */
-    static final ProxyHeader WRONG = new ProxyHeader(-1, null, null);
+    static final ProxyHeader WRONG = new ProxyHeader(-1, null, null, false, false);
 
     public boolean isWrong() {
         return length < 0;
@@ -53,7 +59,9 @@ public record ProxyHeader(
         if (bytes.readableBytes() < length) {
             return null;
         }
-        return addresses(bytes, at, length, command == 0x20 ? 0 : bytes.getUnsignedByte(at + 13));
+        return command == 0x20
+                ? new ProxyHeader(length, null, null, false, false)
+                : addresses(bytes, at, length, bytes.getUnsignedByte(at + 13));
     }
 
     private static ProxyHeader addresses(ByteBuf bytes, int at, int length, int family) {
@@ -63,7 +71,9 @@ public record ProxyHeader(
                     new TransportAddress(
                             0, TransportAddress.ipv4(bytes.getInt(at + 16)), bytes.getUnsignedShort(at + 24)),
                     new TransportAddress(
-                            0, TransportAddress.ipv4(bytes.getInt(at + 20)), bytes.getUnsignedShort(at + 26)));
+                            0, TransportAddress.ipv4(bytes.getInt(at + 20)), bytes.getUnsignedShort(at + 26)),
+                    true,
+                    clientTls(bytes, at + FIXED + 12, at + length));
         }
         if (family == TCP_IPV6 && length >= FIXED + 36) {
             return new ProxyHeader(
@@ -71,8 +81,20 @@ public record ProxyHeader(
                     new TransportAddress(
                             bytes.getLong(at + 16), bytes.getLong(at + 24), bytes.getUnsignedShort(at + 48)),
                     new TransportAddress(
-                            bytes.getLong(at + 32), bytes.getLong(at + 40), bytes.getUnsignedShort(at + 50)));
+                            bytes.getLong(at + 32), bytes.getLong(at + 40), bytes.getUnsignedShort(at + 50)),
+                    true,
+                    clientTls(bytes, at + FIXED + 36, at + length));
         }
-        return new ProxyHeader(length, null, null);
+        return new ProxyHeader(length, null, null, true, false);
+    }
+
+    /** Searches the type-length-value fields that follow the addresses. */
+    private static boolean clientTls(ByteBuf bytes, int from, int end) {
+        for (int at = from; at + 3 < end; at += 3 + bytes.getUnsignedShort(at + 1)) {
+            if (bytes.getUnsignedByte(at) == TYPE_SSL && bytes.getUnsignedShort(at + 1) > 0) {
+                return (bytes.getByte(at + 3) & CLIENT_SSL) != 0;
+            }
+        }
+        return false;
     }
 }

@@ -5,32 +5,53 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.ReportedAddress;
 
 /**
- * For whom a request comes: a proxy of ours, and only such a one, may say that it is for somebody else.
+ * The client of a request. Forwarding headers count only if a trusted proxy wrote the request.
  *
- * @param client the address that counts as the client's
- * @param secure whether the client itself speaks HTTPS
- * @param mayGoOn whether nobody between us and the client could have listened
+ * @param client the client's address
+ * @param secure whether the client itself uses HTTPS
+ * @param mayGoOn whether the request may be served instead of being redirected to HTTPS
  */
 record Forwarded(InetSocketAddress client, boolean secure, boolean mayGoOn) {
+    /** An address with a port, which some proxies append. */
+    private static final Pattern WITH_PORT = Pattern.compile("([0-9.]+|\\[[^]]+]):\\d+");
 
     static Forwarded of(HttpHeaders headers, Visitor visitor) {
-        String protocol = visitor.trusted() ? headers.get("x-forwarded-proto") : null;
-        boolean secure = protocol == null ? visitor.encrypted() : protocol.equalsIgnoreCase("https");
-        boolean mayGoOn = secure || (visitor.trusted() && protocol == null);
-        InetAddress told = visitor.trusted() ? last(headers.getAll("x-forwarded-for")) : null;
-        return new Forwarded(told == null ? visitor.peer() : new InetSocketAddress(told, 0), secure, mayGoOn);
+        if (!visitor.trusted()) {
+            return new Forwarded(visitor.peer(), visitor.encrypted(), visitor.encrypted());
+        }
+        String protocol = last(headers, "x-forwarded-proto");
+        boolean secure = protocol == null
+                ? visitor.encrypted()
+                : protocol.equalsIgnoreCase("https") || protocol.equalsIgnoreCase("wss");
+        return new Forwarded(client(headers, visitor.peer()), secure, secure || protocol == null);
     }
 
-    /** What the nearest proxy saw stands last; what is before it, anybody may have written. */
-    private static @Nullable InetAddress last(List<String> lines) {
+    private static InetSocketAddress client(HttpHeaders headers, InetSocketAddress proxy) {
+        String reported = last(headers, "x-forwarded-for");
+        if (reported == null) {
+            // These headers are not interpreted, but they show that the request does not originate on this host.
+            boolean forwarded = headers.contains("forwarded") || headers.contains("x-real-ip");
+            return forwarded && proxy.getAddress().isLoopbackAddress() ? ReportedAddress.UNKNOWN : proxy;
+        }
+        Matcher withPort = WITH_PORT.matcher(reported);
+        InetAddress address =
+                NetUtil.createInetAddressFromIpAddressString(withPort.matches() ? withPort.group(1) : reported);
+        return address == null ? ReportedAddress.UNKNOWN : ReportedAddress.of(new InetSocketAddress(address, 0), proxy);
+    }
+
+    /** Returns the last value, which the nearest proxy wrote. The client may have written the earlier ones. */
+    private static @Nullable String last(HttpHeaders headers, String name) {
+        List<String> lines = headers.getAll(name);
         if (lines.isEmpty()) {
             return null;
         }
         String line = lines.get(lines.size() - 1);
-        return NetUtil.createInetAddressFromIpAddressString(
-                line.substring(line.lastIndexOf(',') + 1).trim());
+        return line.substring(line.lastIndexOf(',') + 1).trim();
     }
 }

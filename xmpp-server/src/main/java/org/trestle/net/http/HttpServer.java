@@ -12,7 +12,6 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -121,7 +120,11 @@ public final class HttpServer implements PortService {
             return CompletableFuture.completedFuture(null);
         }
         channel.closeFuture().addListener(closed -> ticket.giveBack());
-        Visitor visitor = new Visitor(caller.client(), caller.encrypted(), isTrusted(channel), ticket);
+        Visitor visitor = new Visitor(
+                caller.client(),
+                caller.encrypted() || caller.balancer() == Balancer.TERMINATES_TLS,
+                isTrusted(caller),
+                ticket);
         channel.pipeline()
                 .addLast(
                         new HttpServerCodec(new HttpDecoderConfig()
@@ -134,10 +137,16 @@ public final class HttpServer implements PortService {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Whether who speaks with us directly is this machine or a proxy of ours. */
-    private boolean isTrusted(Channel channel) {
-        return channel.remoteAddress() instanceof InetSocketAddress peer
-                && (peer.getAddress().isLoopbackAddress() || settings.proxies().test(peer.getAddress()));
+    /**
+     * Returns whether the author of the requests is this host or a configured proxy. Behind a TCP load balancer the author is the
+     * client that the PROXY header names, which is trusted only if it is a configured HTTP proxy on another host.
+     */
+    private boolean isTrusted(Caller caller) {
+        InetAddress client = caller.client().getAddress();
+        if (caller.balancer() == Balancer.NONE) {
+            return client.isLoopbackAddress() || settings.proxies().test(client);
+        }
+        return !client.isLoopbackAddress() && settings.proxies().test(client);
     }
 
     HttpLimits limits() {

@@ -18,6 +18,7 @@ final class PendingConnection {
     private Admission.Ticket ticket;
     private InetSocketAddress peer;
     private InetSocketAddress server;
+    private PortService.Balancer balancer = PortService.Balancer.NONE;
     private boolean ended;
 
     private PendingConnection(
@@ -63,6 +64,14 @@ final class PendingConnection {
     /** The address that the client came to. */
     InetSocketAddress server() {
         return server;
+    }
+
+    PortService.Balancer balancer() {
+        return balancer;
+    }
+
+    void relayedBy(PortService.Balancer kind) {
+        balancer = kind;
     }
 
     /** A PROXY header has told who the client is; false when the connection is closed, because a limit is reached. */

@@ -17,8 +17,16 @@ public interface PortService {
      * @param encrypted whether TLS has been taken off
      * @param client the address that counts as the client's
      * @param server the address that the client came to
+     * @param balancer what a PROXY header says about the connection
      */
-    record Caller(boolean encrypted, InetSocketAddress client, InetSocketAddress server) {}
+    record Caller(boolean encrypted, InetSocketAddress client, InetSocketAddress server, Balancer balancer) {}
+
+    /** Whether a TCP load balancer relays the connection. If so, the bytes come from the client and not from the socket's peer. */
+    enum Balancer {
+        NONE,
+        PASSES_BYTES,
+        TERMINATES_TLS
+    }
 
     /** The word under which connections are counted that it has taken. */
     String name();

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.net.ReportedAddress;
 import org.trestle.net.port.PortCounters.End;
 import org.trestle.turn.net.ProxyHeader;
 import org.trestle.turn.stun.TransportAddress;
@@ -96,9 +97,16 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return true;
         }
         in.skipBytes(read.length());
+        if (read.relayed()) {
+            connection.relayedBy(
+                    read.clientTls() ? PortService.Balancer.TERMINATES_TLS : PortService.Balancer.PASSES_BYTES);
+        }
         TransportAddress source = read.source();
         TransportAddress destination = read.destination();
-        if (source != null && destination != null && !connection.isOf(address(source), address(destination))) {
+        InetSocketAddress client =
+                source == null ? ReportedAddress.UNKNOWN : ReportedAddress.of(address(source), connection.peer());
+        if (read.relayed()
+                && !connection.isOf(client, destination == null ? connection.server() : address(destination))) {
             phase = Phase.OVER;
         }
         return phase == Phase.LISTENING;
@@ -153,8 +161,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
         channel.config().setAutoRead(false);
-        CompletionStage<Void> taken =
-                service.take(channel, new PortService.Caller(encrypted, connection.peer(), connection.server()));
+        CompletionStage<Void> taken = service.take(
+                channel,
+                new PortService.Caller(encrypted, connection.peer(), connection.server(), connection.balancer()));
         if (taken == null) {
             phase = Phase.OVER;
             connection.end(service.missing(), Unpooled.EMPTY_BUFFER);
