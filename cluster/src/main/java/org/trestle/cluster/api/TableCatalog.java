@@ -51,6 +51,7 @@ public final class TableCatalog {
             Map.entry("rooms", CONFIGURATION),
             Map.entry("of-room.names", CONFIGURATION),
             Map.entry("of-room.vcard", CONFIGURATION),
+            Map.entry("of-room.creator", CONFIGURATION),
             Map.entry("room-events", DURABLE_STATE),
             Map.entry("room-occupants", LIVE_STATE),
 

@@ -5,6 +5,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 
 /**
  * Replicated tables: domains, call bridges, users, settings. Writes go through the leader and are answered after a quorum
@@ -33,6 +35,22 @@ public interface Tables {
 
     /** The names of the tables that have a row. */
     Set<String> names();
+
+    /**
+     * Returns the size and limit of one share of the replicated state, such as {@link Resource#STATE_ROOMS}. The limit is 0
+     * while it is not known.
+     */
+    default StateUse.Part use(Resource share) {
+        return new StateUse.Part(share.id(), 0, 0);
+    }
+
+    /**
+     * Returns whether a consumer with this priority may add to a share of the replicated state. A negative answer counts as
+     * a refusal and raises the alarm of the share.
+     */
+    default boolean admits(Resource share, Priority priority) {
+        return true;
+    }
 
     /** All tables at one place in the log. */
     TablesImage image();

@@ -6,6 +6,21 @@ import java.util.Locale;
 public enum Resource {
     // The replicated state and rooms.
     STATE(Unit.BYTES, "the replicated state", "remove data that is not needed, or " + Remedy.MORE_HEAP),
+    STATE_MESSAGES(
+            Unit.BYTES, "offline messages", "wait for the recipients to log in, delete them, or " + Remedy.MORE_HEAP),
+    STATE_ACCOUNT_DATA(Unit.BYTES, "rosters and block lists", Remedy.FEWER_ACCOUNTS),
+    STATE_SESSIONS(Unit.BYTES, "the session directory", Remedy.MORE_HEAP),
+    STATE_ACCOUNTS(Unit.BYTES, "accounts and guests", Remedy.FEWER_ACCOUNTS),
+    STATE_SETTINGS(Unit.BYTES, "settings and secrets", "remove settings that are not needed, or " + Remedy.MORE_HEAP),
+    STATE_ROOMS(Unit.BYTES, "rooms", Remedy.FEWER_ROOMS),
+    ROOMS_ANONYMOUS(Unit.BYTES, "anonymous users and guests in rooms", Remedy.FEWER_ROOMS),
+    ROOMS_MEETINGS(Unit.BYTES, "the rooms of Jitsi meetings", Remedy.FEWER_ROOMS),
+    ROOMS_ACCOUNTS(Unit.BYTES, "accounts in rooms", Remedy.FEWER_ROOMS),
+    ROOMS_RESERVED(Unit.BYTES, "call bridges and Jitsi services in rooms", Remedy.FEWER_ROOMS),
+    ROOM_REQUESTS(
+            Unit.BYTES,
+            "requests to rooms that await a commit",
+            "check the disks and the network of the nodes, or " + Remedy.MORE_HEAP),
 
 // Sessions and routing.
 
@@ -24,6 +39,9 @@ public enum Resource {
     private static final class Remedy {
         static final String MORE_HEAP =
                 "give the nodes a larger heap (-Xmx in TRESTLE_JAVA_OPTS) and restart them one at a time";
+        static final String FEWER_ACCOUNTS = "delete unused accounts, or " + MORE_HEAP;
+        static final String FEWER_ROOMS =
+                "find the largest rooms with \"xmpp room list\" and destroy those that are not needed, or " + MORE_HEAP;
     }
 
     private final Unit unit;

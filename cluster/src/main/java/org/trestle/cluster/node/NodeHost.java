@@ -38,6 +38,7 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.Everywhere;
 import org.trestle.cluster.state.StateDirectory;
 import org.trestle.cluster.state.StateHeirs;
+import org.trestle.cluster.state.StateMeters;
 import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.time.Timers;
@@ -89,6 +90,7 @@ final class NodeHost implements Host {
                 new LiveQuestions(),
                 new ServingBoard(loop),
                 new Witnesses());
+        StateMeters.register(state, metrics, parts.serving()::serving);
         directory = new StateDirectory(state, this::log, this::self, new Everywhere() {
             @Override
             public CompletionStage<Void> everywhere(long index) {

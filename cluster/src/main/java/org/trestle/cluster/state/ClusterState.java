@@ -81,12 +81,14 @@ public final class ClusterState implements StateMachine {
     private Reply run(long index, Command command) {
         if (command instanceof Command.Write write) {
             Reply reply = tables.apply(index, write.change());
-            if (StateBudget.concerns(write.change())) {
+            if (StateBudget.writesMemberRows(write.change())) {
                 limit();
             }
             return reply;
         } else if (command instanceof Command.WriteStaged staged) {
-            return Staged.apply(index, staged, tables);
+            Reply reply = Staged.apply(index, staged, tables);
+            budget.level(level());
+            return reply;
         } else if (command instanceof Command.Bind bind) {
             return nodes.current(bind.node(), bind.epoch()) ? sessions.bind(index, bind) : deposed(index);
         } else if (command instanceof Command.BindFree free) {
@@ -142,6 +144,7 @@ public final class ClusterState implements StateMachine {
 
     private void limit() {
         budget.limit(nodes.members(), tables.table(StateBudget.TABLE));
+        budget.level(level());
     }
 
     /** What the state takes, and may take. Any thread. */
@@ -307,6 +310,10 @@ public final class ClusterState implements StateMachine {
 
     public Subscription onNodes(NodeListener listener) {
         return nodes.listeners.add(listener);
+    }
+
+    StateBudget budget() {
+        return budget;
     }
 
     TableView tables() {

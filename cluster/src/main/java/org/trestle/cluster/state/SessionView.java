@@ -133,7 +133,7 @@ final class SessionView {
         if (full != null) {
             return new Reply(Status.FULL, index, full);
         }
-        budget.add(Share.SESSIONS, growth);
+        budget.addSessions(growth);
         replace(before, after);
         listeners.tell(listener -> listener.updated(before, after));
         return Reply.of(Status.APPLIED, index);
@@ -234,7 +234,7 @@ final class SessionView {
         Content old = content();
         swap(accounts, group(content.bindings(), Binding::account, BOUND_FIRST));
         swap(components, group(content.attachments(), Attachment::domain, ATTACHED_LAST));
-        budget.add(Share.SESSIONS, weight(content) - weight(old));
+        budget.addSessions(weight(content) - weight(old));
         size.set(content.bindings().size());
         connections = content.attachments().size();
         SessionDifferences differences = new SessionDifferences(old, content, lost);
@@ -283,9 +283,9 @@ final class SessionView {
         Binding replaced = binding(made.account(), made.resource());
         if (replaced != null) {
             all.remove(replaced);
-            budget.add(Share.SESSIONS, -Memory.of(replaced));
+            budget.addSessions(-Memory.of(replaced));
         }
-        budget.add(Share.SESSIONS, Memory.of(made));
+        budget.addSessions(Memory.of(made));
         size.addAndGet(1 + all.size() - bindings(made.account()).size());
         all.add(made);
         all.sort(BOUND_FIRST);
@@ -296,13 +296,13 @@ final class SessionView {
         List<Attachment> all = new ArrayList<>(attachments(made.domain()));
         all.add(made);
         all.sort(ATTACHED_LAST);
-        budget.add(Share.SESSIONS, Memory.of(made));
+        budget.addSessions(Memory.of(made));
         components.put(made.domain(), List.copyOf(all));
         connections++;
     }
 
     private void drop(Binding gone) {
-        budget.add(Share.SESSIONS, -Memory.of(gone));
+        budget.addSessions(-Memory.of(gone));
         List<Binding> rest = bindings(gone.account()).stream()
                 .filter(binding -> binding.index() != gone.index())
                 .toList();
@@ -315,7 +315,7 @@ final class SessionView {
     }
 
     private void drop(Attachment gone) {
-        budget.add(Share.SESSIONS, -Memory.of(gone));
+        budget.addSessions(-Memory.of(gone));
         List<Attachment> rest = attachments(gone.domain()).stream()
                 .filter(attachment -> attachment.index() != gone.index())
                 .toList();

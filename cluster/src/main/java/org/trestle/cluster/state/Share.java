@@ -1,48 +1,102 @@
 package org.trestle.cluster.state;
 
+import org.trestle.cluster.budget.Resource;
+
 /**
- * What the state is made of, and how much of its budget each kind may take. Kinds that strangers can fill stop first, so that
- * there is room left for those that an operator needs. The names of tables are stored, and so never change.
+ * A kind of content in the replicated state, and the part of the state budget that it may use. The kinds that peers can
+ * fill stop growing first, so that space remains for operators. These numbers decide what the state machine accepts, so
+ * changing them requires a new feature level.
  */
 enum Share {
-    /** Deleted when their readers come. */
-    MESSAGES("messages that wait for users who are away", 50, 75, "they go when these users log in"),
+    MESSAGES(
+            Resource.STATE_MESSAGES,
+            "messages that wait for users who are away",
+            50,
+            75,
+            0,
+            "they go when these users log in"),
     BELONGINGS(
-            "rosters, block lists and what else belongs to users", 50, 80, "\"xmpp user del\" removes a user with all"),
-    SESSIONS("sessions of users and components", 50, 90, "sessions that end make room"),
-    ACCOUNTS("accounts", 90, 90, "\"xmpp user del\" removes one"),
-    /** Settings, secrets, members, and what it takes to deliver messages: has its share whatever else is full. */
-    SETTINGS("settings, secrets and members", 10, 0, "remove what is not needed");
+            Resource.STATE_ACCOUNT_DATA,
+            "rosters, block lists and what else belongs to users",
+            50,
+            80,
+            0,
+            "\"xmpp user del\" removes a user with all"),
+    SESSIONS(Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "sessions that end make room"),
+    ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
+    SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
+    /** Exists from feature level 5. At lower levels rooms are charged to {@link #SETTINGS}. */
+    ROOMS(Resource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
 
     private static final String OF_ACCOUNT = "of-account.";
+    private static final String OF_ROOM = "of-room.";
+    private static final String OFFLINE = OF_ACCOUNT + "offline";
+    private static final String OFFLINE_CLAIMS = OF_ACCOUNT + "offline-taker";
+    private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
+    private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
 
+    final Resource resource;
     final String words;
-    /** Of the whole, this kind may take so many per cent. */
-    final int own;
-    /** It grows only while all kinds together take less than so many per cent; 0: whatever they take. */
-    final int all;
+    /** The percentage of the budget that this kind may use at most. */
+    final int maxPercent;
+    /** Beyond its guarantee, this kind grows only while the whole state uses less than this percentage. */
+    final int totalPercent;
+    /** The percentage of the budget that this kind may use regardless of the others. */
+    final int guaranteedPercent;
 
     final String relief;
 
-    Share(String words, int own, int all, String relief) {
+    Share(Resource resource, String words, int maxPercent, int totalPercent, int guaranteedPercent, String relief) {
+        this.resource = resource;
         this.words = words;
-        this.own = own;
-        this.all = all;
+        this.maxPercent = maxPercent;
+        this.totalPercent = totalPercent;
+        this.guaranteedPercent = guaranteedPercent;
         this.relief = relief;
     }
 
+    /** Returns the share of a table from feature level 5. No table that peers can fill belongs to the settings. */
     static Share of(String table) {
         return switch (table) {
-            case OF_ACCOUNT + "offline" -> MESSAGES;
-            case OF_ACCOUNT + "offline-taker", OF_ACCOUNT + "standing" -> SETTINGS;
-            // Nearly all of a big change are accounts.
+            case "rooms", "room-occupants", "room-events" -> ROOMS;
+            case OFFLINE_CLAIMS -> MESSAGES;
+            case ACCOUNT_STATUS, SECOND_CREDENTIALS, "deleted-names" -> ACCOUNTS;
+            default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
+        };
+    }
+
+    /** Returns the share of a table as members with a feature level below 5 compute it. */
+    static Share belowLevel5(String table) {
+        return switch (table) {
+            case OFFLINE -> MESSAGES;
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS -> SETTINGS;
+            // A staged change consists almost entirely of accounts.
             case "users", Staged.TABLE -> ACCOUNTS;
             default -> table.startsWith(OF_ACCOUNT) ? BELONGINGS : SETTINGS;
         };
     }
 
-    /** Whether its rows are counted for the account that their keys begin with. */
+    /**
+     * Returns whether writes to a table are counted but never refused from feature level 5. These tables have at most one
+     * small row per account, and are needed to deliver messages, to change a password, and to disable or delete an account.
+     */
+    static boolean isAlwaysAdmitted(String table) {
+        return switch (table) {
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, "deleted-names" -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the rows of this kind are also charged to the account that their keys begin with. */
     boolean personal() {
         return this == MESSAGES || this == BELONGINGS;
+    }
+
+    /**
+     * Returns whether rooms count towards the total that limits this kind. They do not for the kinds that logins and
+     * operators' commands write, so that full rooms cannot make those fail.
+     */
+    boolean yieldsToRooms() {
+        return this == MESSAGES || this == ROOMS;
     }
 }

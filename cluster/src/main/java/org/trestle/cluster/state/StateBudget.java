@@ -7,17 +7,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 
 /**
- * What the state takes, and whether more is admitted. Each member writes into the state how much it bears, and the least
- * counts; so all nodes decide alike, and none is given more than it can load. While a member has said nothing, as one of a
- * version that does not know of this, nothing is refused. What makes the state smaller is always admitted. One writer, any
- * reader.
+ * Counts the size of the replicated state and decides whether it may grow. Each member records in the state how much it can
+ * hold, and the smallest value is the limit, so all nodes decide alike and none is given more than it can load. Nothing is
+ * refused until every member has recorded its value. A change that shrinks the state is always admitted. One thread writes;
+ * any thread may read.
  */
 final class StateBudget {
     /** The members' rows; each holds how many bytes of state the member bears, as text. */
@@ -30,13 +34,43 @@ final class StateBudget {
 
     private static final long PERSONAL = 2L << 20;
 
-    private final Map<Share, AtomicLong> held = new EnumMap<>(Share.class);
-    private volatile long limit;
+    private static final Share[] SHARES = Share.values();
 
-    StateBudget() {
-        for (Share share : Share.values()) {
-            held.put(share, new AtomicLong());
+    // Bytes by share. Both classifications are kept current, because the feature level can change with any entry.
+    private final Map<Share, AtomicLong> heldFromLevel5 = counters();
+    private final Map<Share, AtomicLong> heldBelowLevel5 = counters();
+
+    private volatile long limit;
+    private volatile boolean level5;
+    private volatile Consumer<Resource> refusals = resource -> {};
+
+    private static Map<Share, AtomicLong> counters() {
+        Map<Share, AtomicLong> counters = new EnumMap<>(Share.class);
+        for (Share share : SHARES) {
+            counters.put(share, new AtomicLong());
         }
+        return counters;
+    }
+
+    private static AtomicLong counter(Map<Share, AtomicLong> counters, Share share) {
+        return Objects.requireNonNull(counters.get(share));
+    }
+
+    /** Must be called after every entry that can change the feature level of the cluster. */
+    void level(int level) {
+        level5 = level >= Cluster.RESOURCE_LIMITS;
+    }
+
+    void onRefusal(Consumer<Resource> listener) {
+        refusals = listener;
+    }
+
+    Share shareOf(String table) {
+        return level5 ? Share.of(table) : Share.belowLevel5(table);
+    }
+
+    boolean isAlwaysAdmitted(String table) {
+        return level5 && Share.isAlwaysAdmitted(table);
     }
 
     /** The least that any of {@code members} bears; 0 when one of them has not said it. */
@@ -67,20 +101,42 @@ final class StateBudget {
         return Long.toString(bytes).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Why {@code share} may not grow by {@code growth} bytes; null when it may. */
+    /** Returns the reason why a share may not grow by {@code growth} bytes, or null if it may. */
     @Nullable
     String refusal(Share share, long growth) {
-        if (!limited() || growth <= 0) {
+        if (!limited() || growth <= 0 || held(share) + growth <= limitOf(share)) {
             return null;
         }
-        long own = limit / 100 * share.own;
-        if (held(share) + growth > own) {
-            return full(share.words + " take ", held(share), own, share);
+        refusals.accept(share.resource);
+        long max = percent(share.maxPercent);
+        return held(share) + growth > max
+                ? full(share.words + " take ", held(share), max, share)
+                : full("the replicated state takes ", totalFor(share), percent(share.totalPercent), share);
+    }
+
+    /** Returns how many bytes a share may use while the other shares keep their current sizes. */
+    private long limitOf(Share share) {
+        long left = percent(share.totalPercent) - totalFor(share) + held(share);
+        return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), left));
+    }
+
+    private long percent(int percent) {
+        return limit / 100 * percent;
+    }
+
+    private long totalFor(Share share) {
+        return total() - (share.yieldsToRooms() ? 0 : held(Share.ROOMS));
+    }
+
+    /** Implements {@link org.trestle.cluster.api.Tables#admits}. Thread-safe. */
+    boolean admits(Resource resource, Priority priority) {
+        Share share = shareOf(resource);
+        StateUse.Part part = part(share);
+        if (part.limit() == 0 || part.bytes() < priority.shareOf(part.limit())) {
+            return true;
         }
-        long all = limit / 100 * share.all;
-        return share.all > 0 && total() + growth > all
-                ? full("the replicated state takes ", total(), all, share)
-                : null;
+        refusals.accept(resource);
+        return false;
     }
 
     /** Why what belongs to one account may not grow to {@code bytes}; null when it may. */
@@ -100,43 +156,66 @@ final class StateBudget {
                 + ") and restart them one by one";
     }
 
-    void add(Share share, long bytes) {
-        of(share).lazySet(held(share) + bytes);
+    void add(String table, long bytes) {
+        counter(heldFromLevel5, Share.of(table)).addAndGet(bytes);
+        counter(heldBelowLevel5, Share.belowLevel5(table)).addAndGet(bytes);
     }
 
-    private AtomicLong of(Share share) {
-        return Objects.requireNonNull(held.get(share));
+    void addSessions(long bytes) {
+        counter(heldFromLevel5, Share.SESSIONS).addAndGet(bytes);
+        counter(heldBelowLevel5, Share.SESSIONS).addAndGet(bytes);
     }
 
     private long held(Share share) {
-        return of(share).get();
+        return counter(level5 ? heldFromLevel5 : heldBelowLevel5, share).get();
     }
 
     private long total() {
         long total = 0;
-        for (AtomicLong share : held.values()) {
-            total += share.get();
+        for (Share share : SHARES) {
+            total += held(share);
         }
         return total;
     }
 
-    /** Any thread. Of each kind, the limit is what it may take while the others take what they do. */
+    /** Thread-safe. */
     StateUse use() {
-        long now = limit;
-        long total = total();
         List<StateUse.Part> parts = new ArrayList<>();
-        for (Share share : Share.values()) {
-            long own = now / 100 * share.own;
-            long left = share.all == 0 ? own : now / 100 * share.all - total + held(share);
-            parts.add(new StateUse.Part(share.words, held(share), now == 0 ? 0 : Math.max(1, Math.min(own, left))));
+        for (Share share : SHARES) {
+            if (level5 || share != Share.ROOMS) {
+                parts.add(part(share));
+            }
         }
-        return new StateUse(total, now, parts);
+        return new StateUse(total(), limit, parts);
     }
 
-    /** Whether it changes what a member bears. */
-    static boolean concerns(Change change) {
+    /** Thread-safe. */
+    StateUse.Part use(Resource resource) {
+        return part(shareOf(resource));
+    }
+
+    private static Share shareOf(Resource resource) {
+        for (Share share : SHARES) {
+            if (share.resource == resource) {
+                return share;
+            }
+        }
+        throw new IllegalArgumentException(resource.id() + " is not a share of the replicated state");
+    }
+
+    private StateUse.Part part(Share share) {
+        if (share == Share.ROOMS && !level5) {
+            // Rooms are still charged to the settings, and nodes keep them within half of that share.
+            return new StateUse.Part(
+                    share.words, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
+        }
+        return new StateUse.Part(share.words, held(share), limited() ? Math.max(1, limitOf(share)) : 0);
+    }
+
+    /** Returns whether a change writes the table that holds the members' memory limits and feature levels. */
+    static boolean writesMemberRows(Change change) {
         for (Change.Op op : change.ops()) {
-            if (op.table().equals(TABLE) && op.key().startsWith(PREFIX)) {
+            if (op.table().equals(TABLE)) {
                 return true;
             }
         }

@@ -9,10 +9,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateUse;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.log.ReplicatedLog;
 
 /**
@@ -103,6 +106,16 @@ public final class StateTables implements Tables {
     @Override
     public Set<String> names() {
         return state.tableNames();
+    }
+
+    @Override
+    public StateUse.Part use(Resource share) {
+        return state.budget().use(share);
+    }
+
+    @Override
+    public boolean admits(Resource share, Priority priority) {
+        return state.budget().admits(share, priority);
     }
 
     @Override

@@ -76,7 +76,7 @@ final class TableView {
         if (full != null) {
             return new Reply(Reply.Status.FULL, index, full);
         }
-        differences.forEach(difference -> budget.add(Share.of(difference.table), weight(difference)));
+        differences.forEach(difference -> budget.add(difference.table, weight(difference)));
         rows = rowsAfter;
         bytes = bytesAfter;
         tables = next;
@@ -106,7 +106,10 @@ final class TableView {
         }
         EnumMap<Share, Long> growth = new EnumMap<>(Share.class);
         for (Difference difference : differences) {
-            Share share = Share.of(difference.table);
+            if (budget.isAlwaysAdmitted(difference.table)) {
+                continue;
+            }
+            Share share = budget.shareOf(difference.table);
             long weight = weight(difference);
             // The password of an account that exists can always be changed.
             if (share != Share.ACCOUNTS || difference.before == null || weight < 0) {
@@ -137,10 +140,10 @@ final class TableView {
         return slash < 0 ? key : key.substring(0, slash);
     }
 
-    private static long personal(String account, Map<String, SortedRows> tables) {
+    private long personal(String account, Map<String, SortedRows> tables) {
         long bytes = 0;
         for (Map.Entry<String, SortedRows> table : tables.entrySet()) {
-            if (Share.of(table.getKey()).personal()) {
+            if (budget.shareOf(table.getKey()).personal()) {
                 Row own = table.getValue().get(account);
                 bytes += own == null ? 0 : Memory.of(own);
                 for (Row row : table.getValue().list(account + '/')) {
@@ -201,7 +204,7 @@ final class TableView {
         }
         rows = content.values().stream().mapToLong(SortedRows::size).sum();
         bytes += differences.stream().mapToLong(TableView::bytes).sum();
-        differences.forEach(difference -> budget.add(Share.of(difference.table), weight(difference)));
+        differences.forEach(difference -> budget.add(difference.table, weight(difference)));
         tables = content;
         return () -> differences.forEach(this::tell);
     }

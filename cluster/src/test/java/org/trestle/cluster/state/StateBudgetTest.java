@@ -1,14 +1,20 @@
 package org.trestle.cluster.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.cluster.state.Machine.A;
 import static org.trestle.cluster.state.Machine.B;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.state.Reply.Status;
 
 /** The state refuses to grow beyond what its members bear, and lets everything go that makes it smaller. */
@@ -76,6 +82,77 @@ final class StateBudgetTest {
                 .build();
         assertEquals(Status.APPLIED, machine.status(new Command.Write(gone)));
         assertEquals(Status.APPLIED, put("users", "new", BIG).status());
+    }
+
+    @Test
+    void fullRoomsRefuseNoCommandOfAnOperator() {
+        bears(A, 50 << 20);
+        bears(B, 50 << 20);
+        List<Resource> refusals = new ArrayList<>();
+        machine.state.budget().onRefusal(refusals::add);
+
+        assertEquals(104, fill("room-occupants", "room%s/nick"), "a fifth of the budget");
+
+        for (String table : List.of("rooms", "room-events", "of-room.polls")) {
+            assertEquals(Status.FULL, put(table, "room", BIG).status(), table);
+        }
+        assertEquals(Set.of(Resource.STATE_ROOMS), Set.copyOf(refusals));
+        assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
+        assertEquals(469, fill("users", "u%s"), "as many as without rooms");
+    }
+
+    @Test
+    void roomsKeepTheirGuaranteeWhenEverythingElseIsFull() {
+        bears(A, 50 << 20);
+        bears(B, 50 << 20);
+        fill("users", "u%s");
+
+        assertEquals(26, fill("rooms", "room%s"));
+    }
+
+    @Test
+    void guestsAndDeliveryClaimsAreNotChargedToTheSettings() {
+        bears(A, 50 << 20);
+        bears(B, 50 << 20);
+        for (int i = 0; i < 60; i++) {
+            assertEquals(
+                    Status.APPLIED, put("of-account.standing", "u" + i, BIG).status());
+            assertEquals(
+                    Status.APPLIED,
+                    put("of-account.offline-taker", "u" + i, BIG).status());
+        }
+
+        assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
+    }
+
+    @Test
+    void roomsAreChargedToTheSettingsWhileAMemberHasAnOlderLevel() throws IOException {
+        bears(A, 50 << 20);
+        bears(B, 50 << 20);
+        machine.apply(new Command.Write(Change.of()
+                .put(StateBudget.TABLE, Levels.key(B), new byte[] {'4'})
+                .build()));
+
+        assertEquals(52, fill("rooms", "room%s"), "a tenth of the budget, as the older member decides");
+        assertEquals(Status.FULL, put("callbridges", "cb1", BIG).status());
+        ClusterState restored = new ClusterState();
+        Machine.restore(restored, 1_000, Machine.snapshot(machine.state));
+        assertEquals(machine.state.use(), restored.use());
+
+        bears(B, 50 << 20);
+        assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
+    }
+
+    @Test
+    void aShareAdmitsConsumersByPriority() {
+        bears(A, 50 << 20);
+        bears(B, 50 << 20);
+        for (int i = 0; i < 400; i++) {
+            put("users", "u" + i, BIG);
+        }
+
+        assertFalse(machine.state.budget().admits(Resource.STATE_ACCOUNTS, Priority.ANONYMOUS));
+        assertTrue(machine.state.budget().admits(Resource.STATE_ACCOUNTS, Priority.ACCOUNT));
     }
 
     @Test

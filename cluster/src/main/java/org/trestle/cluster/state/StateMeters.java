@@ -1,0 +1,38 @@
+package org.trestle.cluster.state;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
+
+/** Publishes the replicated state and each of its shares as a budget, which gives them metrics and alarms. */
+public final class StateMeters {
+    private StateMeters() {}
+
+    /** @param serving false while the node replays its log; refusals from the past must not raise an alarm */
+    public static void register(ClusterState state, MeterRegistry registry, BooleanSupplier serving) {
+        StateBudget budget = state.budget();
+        Budget.observe(
+                Resource.STATE, () -> budget.use().bytes(), () -> budget.use().limit(), registry);
+        Map<Resource, Counter> refusals = new EnumMap<>(Resource.class);
+        for (Share share : Share.values()) {
+            Resource resource = share.resource;
+            refusals.put(
+                    resource,
+                    Budget.observe(
+                            resource,
+                            () -> budget.use(resource).bytes(),
+                            () -> budget.use(resource).limit(),
+                            registry));
+        }
+        budget.onRefusal(resource -> {
+            Counter counter = refusals.get(resource);
+            if (counter != null && serving.getAsBoolean()) {
+                counter.increment();
+            }
+        });
+    }
+}
