@@ -1,8 +1,13 @@
 package org.trestle.node;
 
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.accounts.PasswordStore;
 import org.trestle.auth.accounts.ServedDomains;
@@ -19,9 +24,12 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
+import org.trestle.xmpp.server.DeletedNameCleanup;
 
 /** Who may log in to a node, and how that is proved. */
 final class NodeAccess {
+    private static final int MAX_CLEANUP_TASKS = 1024;
+
     final ClusterKey clusterKey;
     final TableAccounts accounts;
     final Operators operators;
@@ -38,11 +46,19 @@ final class NodeAccess {
         KeyDerivation derivation = KeyDerivation.standard(footing.random);
         started.add("key derivation", derivation);
         clusterKey = new ClusterKey(cluster.tables(), footing.random);
+        ExecutorService cleaner = cleanupThread();
+        started.add("cleanup thread", cleaner::shutdownNow);
+        DeletedNameCleanup cleanup = new DeletedNameCleanup(cluster, timers, cleaner, footing.metrics);
+        started.add("cleanup of deleted accounts", cleanup);
         accounts = new TableAccounts(
-                cluster.tables(), derivation, timers::now, ServedDomains.only(() -> served(settings, config)));
+                cluster.tables(),
+                derivation,
+                timers::now,
+                ServedDomains.only(() -> served(settings, config)),
+                cleanup.names());
         operators = new Operators(cluster.tables(), derivation);
         passwords = new PasswordStore(accounts, operators);
-        callBridges = new TableCallBridges(cluster.tables(), footing.random);
+        callBridges = new TableCallBridges(cluster.tables(), footing.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());
         mechanisms = new TokenMechanisms(
                 cluster.tables(),
@@ -54,6 +70,17 @@ final class NodeAccess {
                         footing.metrics),
                 timers::now,
                 timers::nanos);
+    }
+
+    /** The thread exists only while it has work. */
+    private static ExecutorService cleanupThread() {
+        return new ThreadPoolExecutor(
+                0,
+                1,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_CLEANUP_TASKS),
+                new DefaultThreadFactory("trestle-account-cleanup", true));
     }
 
     /** The domain of the configuration counts from the start, though it is committed only when there is a leader. */

@@ -18,7 +18,7 @@ public final class TableCatalog {
             Map.entry(".staged", LIVE_STATE),
             Map.entry("draining", LIVE_STATE),
             Map.entry("alarms-told", LIVE_STATE),
-            Map.entry("migrations", DURABLE_STATE),
+            Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
@@ -37,7 +37,7 @@ public final class TableCatalog {
             // Accounts.
             Map.entry(".auth", CONFIGURATION),
             Map.entry("users", CONFIGURATION),
-            Map.entry("deleted-names", DURABLE_STATE),
+            Map.entry(".deleted-names", DURABLE_STATE),
             Map.entry("of-account.other-form", CONFIGURATION),
             Map.entry("of-account.standing", CONFIGURATION),
             Map.entry("of-account.rosters", CONFIGURATION),

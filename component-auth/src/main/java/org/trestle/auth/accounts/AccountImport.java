@@ -30,6 +30,7 @@ final class AccountImport {
     private static final int ATTEMPTS = 3;
 
     private final Tables tables;
+    private final DeletedNames deletedNames;
     private final KeyDerivation derivation;
     private final ImportFile file;
     private final boolean passwords;
@@ -42,8 +43,14 @@ final class AccountImport {
 
     /** {@code passwords}: whether accounts that exist get the passwords of the file. */
     AccountImport(
-            Tables tables, KeyDerivation derivation, ImportFile file, boolean passwords, Predicate<ImportReport> goOn) {
+            Tables tables,
+            DeletedNames deletedNames,
+            KeyDerivation derivation,
+            ImportFile file,
+            boolean passwords,
+            Predicate<ImportReport> goOn) {
         this.tables = tables;
+        this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.file = file;
         this.passwords = passwords;
@@ -109,6 +116,10 @@ final class AccountImport {
     }
 
     private CompletionStage<Void> commit(Batch batch, int attempt) {
+        return deletedNames.prepare(batch.keys().keySet()).thenCompose(clean -> write(batch, attempt));
+    }
+
+    private CompletionStage<Void> write(Batch batch, int attempt) {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
@@ -119,6 +130,7 @@ final class AccountImport {
             byte[] value = new AccountRow(admin, account.getValue()).encode();
             if (row == null) {
                 change.put(TableAccounts.TABLE, account.getKey(), value, Change.ABSENT);
+                DeletedNames.requireClean(change, account.getKey());
                 OtherForm.write(change, account.getKey(), account.getValue(), tables);
                 fresh++;
             } else if (Arrays.equals(row.value(), value)) {

@@ -91,7 +91,7 @@ public final class Guests implements AutoCloseable {
     private CompletionStage<Integer> remove(Instant now, int before) {
         Change.Builder change = Change.of();
         List<Row> rows = new ArrayList<>();
-        int accounts = 0;
+        List<String> accounts = new ArrayList<>();
         for (Ending ending : endings) {
             if (ending.at.isAfter(now)) {
                 break;
@@ -103,22 +103,22 @@ public final class Guests implements AutoCloseable {
             }
             more.addAll(belongings.of(ending.jid));
             if (Belongings.fitting(more, ROWS, BYTES) < more.size()) {
-                if (accounts == 0) {
+                if (accounts.isEmpty()) {
                     return belongings.without(ending.jid).thenCompose(rest -> remove(now, before));
                 }
                 break;
             }
             rows = more;
-            accounts++;
+            accounts.add(ending.jid);
         }
-        if (accounts == 0) {
+        if (accounts.isEmpty()) {
             return CompletableFuture.completedFuture(before);
         }
-        int count = before + accounts;
+        int count = before + accounts.size();
         // The standing that was read must still stand: a guest whose time was extended at this moment stays.
         rows.forEach(row ->
                 change.delete(row.table(), row.key(), row.table().equals(Standing.TABLE) ? row.version() : Change.ANY));
-        return tables.commit(change.build())
+        return DeletedNames.commitDeletion(tables, change.build(), accounts)
                 .thenCompose(
                         outcome -> outcome.applied() ? remove(now, count) : CompletableFuture.completedFuture(before));
     }

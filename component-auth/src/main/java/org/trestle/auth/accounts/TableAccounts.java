@@ -36,6 +36,7 @@ public final class TableAccounts implements Accounts, Credentials {
     private final Belongings belongings;
     private final InstantSource clock;
     private final ServedDomains domains;
+    private final DeletedNames deletedNames;
 
     public TableAccounts(Tables tables, KeyDerivation derivation) {
         this(tables, derivation, InstantSource.system());
@@ -48,6 +49,17 @@ public final class TableAccounts implements Accounts, Credentials {
 
     /** {@code domains}: those that an account that is added may have. */
     public TableAccounts(Tables tables, KeyDerivation derivation, InstantSource clock, ServedDomains domains) {
+        this(tables, derivation, clock, domains, new DeletedNames(tables));
+    }
+
+    /** {@code deletedNames} removes the grants of a deleted account before its name is used again. */
+    public TableAccounts(
+            Tables tables,
+            KeyDerivation derivation,
+            InstantSource clock,
+            ServedDomains domains,
+            DeletedNames deletedNames) {
+        this.deletedNames = deletedNames;
         this.tables = tables;
         this.clock = clock;
         this.domains = domains;
@@ -80,8 +92,9 @@ public final class TableAccounts implements Accounts, Credentials {
             return failed(Obstacle.CONFLICT, existsAlready(key));
         }
         return derived(prepared)
-                .thenCompose(keys -> belongings
-                        .without(key)
+                .thenCompose(keys -> deletedNames
+                        .prepare(List.of(key))
+                        .thenCompose(clean -> belongings.without(key))
                         .thenCompose(leftovers ->
                                 tables.commit(added(key, new AccountRow(admin, keys), standing, leftovers))))
                 .thenCompose(outcome -> outcome.applied()
@@ -92,6 +105,7 @@ public final class TableAccounts implements Accounts, Credentials {
     /** Nothing that was written late for an account of the same name may fall to the new one. */
     private Change added(String key, AccountRow account, Standing standing, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
+        DeletedNames.requireClean(change, key);
         OtherForm.write(change, key, account.keys(), tables);
         boolean ordinary = standing.equals(Standing.ORDINARY);
         for (Row owned : leftovers) {
@@ -169,7 +183,8 @@ public final class TableAccounts implements Accounts, Credentials {
                 row -> belongings.without(row.key()).thenCompose(rest -> {
                     Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
                     rest.forEach(owned -> change.delete(owned.table(), owned.key()));
-                    return written(row.key(), change.build());
+                    return confirmed(
+                            row.key(), DeletedNames.commitDeletion(tables, change.build(), List.of(row.key())));
                 }));
     }
 
@@ -231,7 +246,8 @@ public final class TableAccounts implements Accounts, Credentials {
     @Override
     public CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> goOn) {
         try {
-            return new AccountImport(tables, derivation, ImportFile.read(file, domains), passwords, goOn).run();
+            return new AccountImport(tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, goOn)
+                    .run();
         } catch (AccountException unclear) {
             return CompletableFuture.failedFuture(unclear);
         }
@@ -276,12 +292,15 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     private CompletionStage<Void> written(String key, Change change) {
-        return tables.commit(change)
-                .thenCompose(outcome -> outcome.applied()
-                        ? tables.everywhere().exceptionally(lost -> null)
-                        : failed(
-                                Obstacle.BUSY,
-                                "account " + key + " was changed by somebody else at the same moment; try again"));
+        return confirmed(key, tables.commit(change));
+    }
+
+    private CompletionStage<Void> confirmed(String key, CompletionStage<Tables.Outcome> commit) {
+        return commit.thenCompose(outcome -> outcome.applied()
+                ? tables.everywhere().exceptionally(lost -> null)
+                : failed(
+                        Obstacle.BUSY,
+                        "account " + key + " was changed by somebody else at the same moment; try again"));
     }
 
     /** Who is told that the account is there may log in at any node next. */

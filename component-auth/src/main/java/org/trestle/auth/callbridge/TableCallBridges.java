@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.Obstacle;
+import org.trestle.auth.accounts.DeletedNames;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
@@ -39,8 +40,15 @@ public final class TableCallBridges implements CallBridges {
 
     private final Tables tables;
     private final SecureRandom random;
+    private final DeletedNames deletedNames;
 
     public TableCallBridges(Tables tables, SecureRandom random) {
+        this(tables, random, new DeletedNames(tables));
+    }
+
+    /** {@code deletedNames} removes the grants of a deleted call bridge before its name is used again. */
+    public TableCallBridges(Tables tables, SecureRandom random, DeletedNames deletedNames) {
+        this.deletedNames = deletedNames;
         this.tables = tables;
         this.random = random;
     }
@@ -99,7 +107,7 @@ public final class TableCallBridges implements CallBridges {
                 .delete(TABLE, key, row.version())
                 .delete(GRANTS, key)
                 .build();
-        return tables.commit(change)
+        return DeletedNames.commitDeletion(tables, change, List.of(key))
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
                         : failed(
@@ -166,9 +174,11 @@ public final class TableCallBridges implements CallBridges {
             return failed(
                     Obstacle.CONFLICT, "there are " + LIMIT + " call bridges, which is the limit; delete one first");
         }
-        Change change =
-                Change.of().put(TABLE, key, encoded(secret), Change.ABSENT).build();
-        return tables.commit(change)
+        Change change = DeletedNames.requireClean(Change.of().put(TABLE, key, encoded(secret), Change.ABSENT), key)
+                .build();
+        return deletedNames
+                .prepare(List.of(key))
+                .thenCompose(clean -> tables.commit(change))
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.completedFuture(new CallBridge(key, secret))
                         : alreadyThere(key, secret, sameIsFine));

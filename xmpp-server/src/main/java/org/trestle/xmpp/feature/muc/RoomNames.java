@@ -13,7 +13,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Names in rooms that belong to members: nobody else gets in with one (XEP-0045 7.12). One row for each member who has one. */
 final class RoomNames {
-    private static final String TABLE = Rooms.BELONGINGS + "names";
+    static final String TABLE = Rooms.BELONGINGS + "names";
 
     /** Characters without a shape of their own that Unicode counts as letters, marks or symbols. */
     private static final BitSet INVISIBLE = invisible();

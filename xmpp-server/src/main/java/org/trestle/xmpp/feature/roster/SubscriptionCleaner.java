@@ -1,0 +1,88 @@
+package org.trestle.xmpp.feature.roster;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableException;
+import org.trestle.xmpp.stanza.Presence;
+
+/**
+ * Cancels the subscriptions, requests and pre-approvals of deleted accounts and call bridges in the rosters of other
+ * users. The roster items themselves remain, because they belong to these users.
+ */
+public record SubscriptionCleaner(Tables tables, Executor executor) {
+    private static final int MAX_CONFLICTS = 50;
+
+    /** Up to this many names, searching a row for each of them is cheaper than decoding the row. */
+    private static final int MAX_SEARCHED_NAMES = 8;
+
+    /**
+     * @param names each JID that {@code deleted} accepts contains one of these
+     * @param deleted receives bare JIDs; it is evaluated again after each row has been read
+     */
+    public CompletionStage<Void> removeDeleted(Collection<String> names, Predicate<String> deleted) {
+        List<String> encoded = names.stream()
+                .map(name -> octets(name.getBytes(StandardCharsets.UTF_8)))
+                .toList();
+        CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
+        for (Row row : tables.rows(Rosters.TABLE)) {
+            boolean candidate =
+                    names.size() > MAX_SEARCHED_NAMES || encoded.stream().anyMatch(octets(row.value())::contains);
+            if (candidate && cleaned(row, deleted) != null) {
+                steps = steps.thenComposeAsync(done -> clean(row.key(), deleted, 0), executor);
+            }
+        }
+        return steps;
+    }
+
+    private static String octets(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private CompletionStage<Void> clean(String account, Predicate<String> deleted, int conflicts) {
+        Row row = tables.get(Rosters.TABLE, account);
+        Roster cleaned = row == null ? null : cleaned(row, deleted);
+        if (row == null || cleaned == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (conflicts > MAX_CONFLICTS) {
+            return CompletableFuture.failedFuture(new ClusterUnavailableException(
+                    "the roster of " + account + " changes too often to be updated; try again"));
+        }
+        return tables.commit(Change.of()
+                        .put(Rosters.TABLE, account, RosterCodec.encode(cleaned), row.version())
+                        .build())
+                .thenComposeAsync(outcome -> clean(account, deleted, outcome.applied() ? 0 : conflicts + 1), executor);
+    }
+
+    /** Returns the roster with its first deleted contact unsubscribed, or null if there is nothing to change. */
+    private static @Nullable Roster cleaned(Row row, Predicate<String> deleted) {
+        Roster roster;
+        try {
+            roster = RosterCodec.decode(row.value()).quiet();
+        } catch (UnreadableException unreadable) {
+            return null; // An unreadable roster is treated as empty everywhere, so it grants nothing.
+        }
+        for (Contact contact : roster.contacts()) {
+            if ((contact.state() != State.NONE || contact.approved())
+                    && deleted.test(contact.jid().bare().toString())) {
+                Roster next = roster.with(contact.approved(false));
+                for (Presence.Type type : List.of(Presence.Type.UNSUBSCRIBE, Presence.Type.UNSUBSCRIBED)) {
+                    next = Subscriptions.received(next, contact.jid(), type, Said.NOTHING)
+                            .roster();
+                }
+                return next;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,123 @@
+package org.trestle.xmpp.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.muc.AffiliationCleaner;
+import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
+
+/**
+ * Runs the cleanup of {@link DeletedNames} in the background, whether or not XMPP is enabled on this node. The leader
+ * starts at once; the other nodes start after a delay, in case the leader has failed. Thread-safe.
+ */
+public final class DeletedNameCleanup implements AutoCloseable {
+    static final Duration RETRY_DELAY = Duration.ofSeconds(3);
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Executor executor;
+    private final TaskMonitor monitor;
+    private final AffiliationCleaner affiliations;
+    private final DeletedNames names;
+    private final List<Subscription> subscriptions;
+
+    /** Set from the moment a run is scheduled until it has finished. */
+    private final AtomicBoolean active = new AtomicBoolean();
+
+    private volatile boolean closed;
+
+    /** {@code executor} reads all rooms and rosters, so it must not be an event loop. */
+    public DeletedNameCleanup(Cluster cluster, Timers timers, Executor executor, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.executor = executor;
+        this.monitor = new TaskMonitor("deleted-account-cleanup", registry);
+        Tables tables = cluster.tables();
+        this.affiliations = new AffiliationCleaner(tables, executor);
+        this.names = new DeletedNames(
+                tables,
+                executor,
+                List.of(
+                        (keys, deleted) -> affiliations.removeDeleted(deleted),
+                        new SubscriptionCleaner(tables, executor)::removeDeleted));
+        this.subscriptions = List.of(
+                tables.watch(DeletedNames.TABLE, (before, after) -> schedule(Duration.ZERO)),
+                tables.watch(DeletedNames.MIGRATIONS, (before, after) -> schedule(Duration.ZERO)),
+                cluster.onServing(serving -> schedule(Duration.ZERO)));
+    }
+
+    /** Returns the instance that the creation of accounts and call bridges must use. */
+    public DeletedNames names() {
+        return names;
+    }
+
+    private boolean hasWork() {
+        return cluster.tables().image().size(DeletedNames.TABLE) > 0 || !names.isTracked();
+    }
+
+    private void schedule(Duration delay) {
+        if (!closed && hasWork() && active.compareAndSet(false, true)) {
+            timers.after(delay, () -> {
+                if (cluster.status().role() == Role.LEADER) {
+                    run();
+                } else {
+                    timers.after(RETRY_DELAY, this::run);
+                }
+            });
+        }
+    }
+
+    private void run() {
+        if (!hasWork()) {
+            monitor.succeeded(); // Another node has finished the cleanup.
+        }
+        if (closed || !cluster.serving() || !hasWork()) {
+            active.set(false);
+            schedule(RETRY_DELAY);
+            return;
+        }
+        monitor.watch(CompletableFuture.supplyAsync(names::cleanAll, executor)
+                        .thenCompose(cleaned -> cleaned)
+                        .thenComposeAsync(cleaned -> removeOrphans(), executor))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        active.set(false);
+                        schedule(names.isTracked() ? Duration.ZERO : RETRY_DELAY);
+                    } else {
+                        timers.after(RETRY_DELAY, this::run);
+                    }
+                });
+    }
+
+    /** Cleans up after deletions without a tombstone, as soon as no member of an earlier release can add another. */
+    private CompletionStage<Void> removeOrphans() {
+        if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Change marker = Change.of()
+                .put(DeletedNames.MIGRATIONS, DeletedNames.TRACKED, new byte[0])
+                .build();
+        return affiliations
+                .removeOrphaned(jid -> !names.isTracked() && names.isOrphaned(jid))
+                .thenCompose(done -> cluster.tables().commit(marker))
+                .thenAccept(outcome -> {});
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        subscriptions.forEach(Subscription::close);
+    }
+}
