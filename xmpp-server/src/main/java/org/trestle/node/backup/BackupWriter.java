@@ -10,6 +10,7 @@ import java.util.List;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesImage;
+import org.trestle.xmpp.feature.muc.RoomBackup;
 
 /** Writes a backup, row by row: it never has more than one block in memory. */
 final class BackupWriter {
@@ -22,7 +23,10 @@ final class BackupWriter {
         FORMAT.write(new BufferedOutputStream(sealed, Seal.BLOCK), out -> {
             contents.write(out);
             for (String table : order(tables)) {
-                rows(out, table, tables.rows(table));
+                rows(
+                        out,
+                        table,
+                        RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
             }
             out.writeUTF("");
         });

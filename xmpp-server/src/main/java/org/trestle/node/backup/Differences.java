@@ -4,18 +4,24 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.DeletedNames;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
+import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.muc.RoomBackup;
 
 /**
- * What has to be written so that tables are as in a backup. Both are read once, in the same order; in memory are only accounts that
- * go, and guests.
+ * Finds the writes that make the tables equal to a backup. Both are read once, in the same order. Only the rooms, the
+ * guests and the accounts to remove are held in memory.
  */
 final class Differences {
     private final TablesImage now;
@@ -29,7 +35,11 @@ final class Differences {
     /** Those that stay all the same. */
     private final Set<String> stay = new HashSet<>();
 
-    /** Takes what is different. */
+    private final RoomBackup rooms = new RoomBackup();
+    private List<Change.Op> occupiedRooms = List.of();
+    private boolean tracksDeletions;
+
+    /** Receives each write. */
     @FunctionalInterface
     interface Taker {
         void take(Change.Op op) throws ConsoleException, IOException;
@@ -48,13 +58,17 @@ final class Differences {
 
     void find(BackupReader backup) throws ConsoleException, IOException {
         Set<String> left = new TreeSet<>(now.names());
-        left.removeIf(table -> !Kinds.isSaved(table));
+        left.removeIf(table -> !Kinds.isSaved(table) || RoomBackup.isRoomTable(table));
         while (!backup.table().isEmpty()) {
             left.remove(backup.table());
-            if (Kinds.isSaved(backup.table())) {
-                table(backup, now.rows(backup.table()));
+            tracksDeletions |= backup.table().equals(DeletedNames.MIGRATIONS);
+            if (!Kinds.isSaved(backup.table())) {
+                // Backups of earlier releases contain live state, such as the occupants of rooms.
+                readTable(backup, row -> {});
+            } else if (RoomBackup.isRoomTable(backup.table())) {
+                readTable(backup, rooms::add);
             } else {
-                skipTable(backup);
+                table(backup, now.rows(backup.table()));
             }
         }
         for (String table : left) {
@@ -62,13 +76,32 @@ final class Differences {
                 missing(rows.next());
             }
         }
+        RoomBackup.Plan plan = rooms.plan(now);
+        for (Change.Op op : plan.writes()) {
+            taker.take(op);
+        }
+        occupiedRooms = plan.occupiedRooms();
     }
 
-    /** Backups of earlier releases contain live state, such as the occupants of rooms. */
-    private static void skipTable(BackupReader backup) throws IOException {
-        Row row = backup.next();
-        while (row != null) {
-            row = backup.next();
+    /** Returns the writes to rooms with occupants. {@link #find} leaves them to {@link #restoreOccupiedRooms}. */
+    List<Change.Op> occupiedRooms() {
+        return occupiedRooms;
+    }
+
+    void restoreOccupiedRooms(Tables tables) throws ConsoleException {
+        for (Change.Op room : occupiedRooms) {
+            Await.done(rooms.restoreOccupied(tables, room.key()), Await.CHANGE);
+        }
+    }
+
+    /** Whether the backup was made by a cluster that had already removed the affiliations of deleted accounts. */
+    boolean tracksDeletions() {
+        return tracksDeletions;
+    }
+
+    private static void readTable(BackupReader backup, Consumer<Row> rows) throws IOException {
+        for (Row row = backup.next(); row != null; row = backup.next()) {
+            rows.accept(row);
         }
     }
 
@@ -109,6 +142,9 @@ final class Differences {
         }
         if (!stay.contains(owner) && (!isLeft(row.table()) || gone.contains(owner))) {
             taker.take(new Change.Op(row.table(), row.key(), new byte[0], true, Change.ANY));
+            if (running && Kinds.holdsNames(row.table())) {
+                taker.take(DeletedNames.tombstone(row.key()));
+            }
         }
     }
 
@@ -117,6 +153,10 @@ final class Differences {
         String owner = Kinds.owner(saved.table(), saved.key());
         if (!isLeft(saved.table()) || (!owner.isEmpty() && now.get(Kinds.ACCOUNTS, owner) == null)) {
             put(saved);
+        }
+        if (running && Kinds.holdsNames(saved.table()) && now.get(DeletedNames.TABLE, saved.key()) != null) {
+            // The former holder of the name is back, so a pending cleanup must not remove the restored affiliations.
+            taker.take(new Change.Op(DeletedNames.TABLE, saved.key(), new byte[0], true, Change.ANY));
         }
     }
 

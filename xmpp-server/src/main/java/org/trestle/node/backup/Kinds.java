@@ -22,6 +22,11 @@ final class Kinds {
         return TableCatalog.kindOf(table) == TableKind.DURABLE_STATE;
     }
 
+    /** Whether the keys of the table are names that can hold affiliations and subscriptions. */
+    static boolean holdsNames(String table) {
+        return table.equals(ACCOUNTS) || table.equals("callbridges");
+    }
+
     /** Whose row it is; the empty text when it is nobody's. */
     static String owner(String table, String key) {
         if (!table.equals(ACCOUNTS) && !table.startsWith(Accounts.BELONGINGS)) {

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import org.trestle.auth.Obstacle;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Request;
@@ -89,26 +92,41 @@ final class Rollback {
             throws ConsoleException, IOException {
         Tally tally = new Tally(now);
         return file.read(backup -> {
-            new Differences(now, running, guests, tally::take).find(backup);
+            Differences differences = new Differences(now, running, guests, tally::take);
+            differences.find(backup);
+            differences.occupiedRooms().forEach(tally::take);
             return tally;
         });
     }
 
-    /** Writes what is different until nothing is. */
+    /** Writes the differences until none is left. */
     static void apply(
             Cluster cluster, BackupFile file, boolean running, Predicate<String> guests, LargeChange.Ready ready)
             throws ConsoleException, IOException {
+        Tables tables = cluster.tables();
+        boolean tracksDeletions = true;
         for (int round = 0; round < ROUNDS; round++) {
-            LargeChange change = new LargeChange(cluster.tables(), running, ready);
-            TablesImage now = cluster.tables().image();
+            LargeChange change = new LargeChange(tables, running, ready);
+            Differences differences = new Differences(tables.image(), running, guests, change::add);
             int total = file.read(backup -> {
-                new Differences(now, running, guests, change::add).find(backup);
+                differences.find(backup);
                 return change.total();
             });
-            if (total == 0) {
-                return;
+            tracksDeletions = differences.tracksDeletions();
+            if (total > 0) {
+                change.commit();
+            } else if (differences.occupiedRooms().isEmpty()) {
+                break;
             }
-            change.commit();
+            differences.restoreOccupiedRooms(tables);
+        }
+        if (!tracksDeletions) {
+            // The rooms of an older backup may name accounts that had been deleted; this starts the search for them.
+            Await.done(
+                    tables.commit(Change.of()
+                            .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
+                            .build()),
+                    Await.CHANGE);
         }
     }
 }

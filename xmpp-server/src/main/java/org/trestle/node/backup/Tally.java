@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesImage;
+import org.trestle.xmpp.feature.muc.RoomBackup;
 
 /** What going back to a backup would do, for whoever has to decide it. */
 final class Tally {
@@ -25,6 +26,7 @@ final class Tally {
         kinds.put("operators", "administrators");
         kinds.put("domains", "domains");
         kinds.put("of-account.rosters", "rosters");
+        kinds.put(RoomBackup.ROOMS, "persistent rooms");
         kinds.put("turn-users", "TURN users");
         kinds.put("turn-keys", "TURN keys");
         return kinds;
@@ -58,6 +60,9 @@ final class Tally {
     }
 
     void take(Change.Op op) {
+        if (Kinds.isRunning(op.table()) && Kinds.owner(op.table(), op.key()).isEmpty()) {
+            return; // Tombstones and room history only accompany a change that is counted.
+        }
         Counts kind = counts.computeIfAbsent(KINDS.getOrDefault(op.table(), OTHERS), none -> new Counts());
         if (op.delete()) {
             kind.go++;

@@ -1,0 +1,239 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomPeople.enter;
+import static org.trestle.xmpp.server.RoomPeople.item;
+
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.ServedDomains;
+import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.node.backup.TestBackup;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** A new account or call bridge inherits nothing from a deleted one of the same name. */
+final class DeletedAccountsTest extends RoomScene {
+    private static final String KIM = "kim@trestle.test";
+
+    private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
+    private DeletedNameCleanup cleanup;
+    private Accounts accounts;
+    private CallBridges bridges;
+    private Tables tables;
+
+    /** The cleanup runs on node 1, and only when a test advances the timers. */
+    @BeforeEach
+    void startCleanup() throws Exception {
+        cluster.withHeirs();
+        TestCluster.Node node = cluster.node(1);
+        tables = node.tables;
+        cleanup = new DeletedNameCleanup(node, cluster.timers, Runnable::run, node.registry);
+        accounts = new TableAccounts(tables, derivation, cluster.timers::now, ServedDomains.ANY, cleanup.names());
+        bridges = new TableCallBridges(tables, new SecureRandom(), cleanup.names());
+        awaitCleanup();
+        assertTrue(cleanup.names().isTracked());
+        await(accounts.add(KIM, "first", false));
+        setting("persistentroom", "1");
+    }
+
+    @AfterEach
+    void stopCleanup() {
+        cleanup.close();
+        derivation.close();
+    }
+
+    private static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void awaitCleanup() throws Exception {
+        for (int i = 0; i < 2; i++) {
+            cluster.timers.advance(DeletedNameCleanup.RETRY_DELAY);
+            cluster.settleAll();
+        }
+    }
+
+    private void affiliate(String jid, String affiliation) throws Exception {
+        assertDone(set(alice, admin("<item jid='" + jid + "' affiliation='" + affiliation + "'/>")));
+    }
+
+    private Stanza list(String affiliation) throws Exception {
+        return get(alice, admin("<item affiliation='" + affiliation + "'/>"));
+    }
+
+    /** Deletes the account as an earlier release did, without a tombstone. */
+    private void deleteUntracked() throws Exception {
+        await(tables.commit(Change.of()
+                .delete("users", KIM)
+                .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
+                .build()));
+    }
+
+    /** The background cleanup never runs here, as if the node that deleted the account had failed. */
+    @ParameterizedTest
+    @ValueSource(strings = {"add", "guest", "import", "earlier release"})
+    void anAccountThatIsCreatedAtOnceInheritsNothing(String how) throws Exception {
+        assertDone(set(alice, admin("<item jid='" + KIM + "' affiliation='admin' nick='Kim'/>")));
+        setting("membersonly", "1");
+        says(alice, "salaries");
+        if (how.equals("earlier release")) {
+            deleteUntracked();
+        } else {
+            await(cluster.node(0).accounts.del(KIM));
+        }
+
+        switch (how) {
+            case "guest" ->
+                await(accounts.addGuest(KIM, "second", cluster.timers.now().plusSeconds(3600)));
+            case "import" ->
+                await(accounts.importAll((KIM + ",second\n").getBytes(StandardCharsets.UTF_8), false, report -> true));
+            default -> await(accounts.add(KIM, "second", false));
+        }
+
+        assertTrue(accounts.exists(KIM));
+        Peer kim = cluster.node(2).client("kim", "desk");
+        assertRefused(Condition.FORBIDDEN, last(archive(kim, ROOM, "")));
+        assertRefused(Condition.REGISTRATION_REQUIRED, enter(kim, "Kim").expect());
+        assertEquals(List.of(), tables.rows("of-room.names"));
+    }
+
+    @Test
+    void anotherNodeRemovesTheAffiliationsOfAnExpiredGuest() throws Exception {
+        affiliate(KIM, "member");
+        await(accounts.endAt(KIM, cluster.timers.now().plusSeconds(1)));
+
+        cluster.timers.advance(Duration.ofSeconds(5));
+        awaitCleanup();
+
+        assertLacks(KIM, list("member"));
+        assertEquals(List.of(), tables.rows(DeletedNames.TABLE));
+    }
+
+    @Test
+    void bansAndLaterGrantsRemain() throws Exception {
+        affiliate(KIM, "outcast");
+        await(accounts.del(KIM));
+        awaitCleanup();
+        assertHas(KIM, list("outcast"));
+
+        affiliate(KIM, "member");
+        await(accounts.add(KIM, "second", false));
+        awaitCleanup();
+        assertHas(KIM, list("member"));
+    }
+
+    @Test
+    void anAdministratorSucceedsTheLastOwner() throws Exception {
+        affiliate(KIM, "owner");
+        affiliate("bob@trestle.test", "admin");
+        affiliate("alice@trestle.test", "member");
+
+        await(accounts.del(KIM));
+        awaitCleanup();
+
+        assertEquals("moderator", item(reads(bob, "affiliation='owner' role='moderator' jid='bob"), "role"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"member", "none"})
+    void aRoomWithoutOwnersStaysPersistentOnlyIfItHasMembers(String remaining) throws Exception {
+        affiliate(KIM, "owner");
+        affiliate("alice@trestle.test", remaining);
+
+        await(accounts.del(KIM));
+        awaitCleanup();
+
+        assertHas(remaining.equals("member") ? "muc_persistent" : "muc_temporary", get(bob, INFO));
+        assertRefused(Condition.FORBIDDEN, list("outcast"));
+    }
+
+    @Test
+    void aNewCallBridgeInheritsNothing() throws Exception {
+        affiliate("cb1.trestle.test", "admin");
+        affiliate("call@cb1.trestle.test", "admin");
+        affiliate("cb2.trestle.test", "admin");
+
+        await(bridges.del("cb1"));
+        await(bridges.add("cb1"));
+
+        assertLacks("cb1", list("admin"));
+        assertHas("cb2", list("admin"));
+    }
+
+    @Test
+    void aNewAccountInheritsNoPreApproval() throws Exception {
+        String roster = "<query xmlns='jabber:iq:roster'/>";
+        ask(bob, Iq.Type.GET, "bob@trestle.test", roster);
+        reads(bob.send(Presence.of(Presence.Type.SUBSCRIBED, null, Jid.of(KIM))), "approved='true'");
+
+        await(accounts.del(KIM));
+        await(accounts.add(KIM, "second", false));
+
+        cluster.settleAll();
+        bob.drained();
+        Stanza items = last(ask(bob, Iq.Type.GET, "bob@trestle.test", roster));
+        assertHas(KIM, items);
+        assertLacks("approved", items);
+    }
+
+    @Test
+    void accountsThatWereDeletedBeforeTheUpgradeLoseTheirAffiliations() throws Exception {
+        await(accounts.add("alice@trestle.test", "secret", false));
+        await(tables.commit(Change.of()
+                .put(LocalDomains.TABLE, TestCluster.DOMAIN, new byte[1])
+                .build()));
+        affiliate(KIM, "admin");
+        affiliate("gone.trestle.test", "admin");
+        affiliate("cb1.trestle.test", "admin");
+        deleteUntracked();
+        assertFalse(cleanup.names().isTracked());
+
+        awaitCleanup();
+
+        assertLacks(KIM, list("admin"));
+        assertLacks("gone", list("admin"));
+        assertHas("cb1", list("admin"));
+        assertTrue(cleanup.names().isTracked());
+    }
+
+    @Test
+    void aRollbackWritesAndRemovesTombstones() throws Exception {
+        affiliate(KIM, "admin");
+        TestBackup backup = new TestBackup(tables);
+        await(accounts.del(KIM));
+        await(accounts.add("later@trestle.test", "secret", false));
+
+        backup.apply(tables, true);
+
+        assertNull(tables.get(DeletedNames.TABLE, KIM));
+        assertNotNull(tables.get(DeletedNames.TABLE, "later@trestle.test"));
+        awaitCleanup();
+        assertHas(KIM, list("admin"));
+    }
+}
