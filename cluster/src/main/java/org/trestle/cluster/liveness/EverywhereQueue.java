@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
@@ -27,7 +29,11 @@ final class EverywhereQueue {
     private final Duration look;
     private final Reach everywhere;
     private final LongConsumer ask;
+    private final Executor notifier;
+    private final AtomicBoolean checking = new AtomicBoolean();
     private final ConcurrentLinkedQueue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicLong highest = new AtomicLong();
     private final AtomicBoolean watching = new AtomicBoolean();
 
     private record Waiter(long index, @Nullable NodeId owner, long deadline, CompletableFuture<Void> done) {}
@@ -35,12 +41,14 @@ final class EverywhereQueue {
     /**
      * @param look how often those who wait are looked at when there is no news
      * @param ask has the other members tell when they have applied an entry
+     * @param notifier scans the queue and completes the waiters, which is client work
      */
-    EverywhereQueue(Timers timers, Duration look, Reach everywhere, LongConsumer ask) {
+    EverywhereQueue(Timers timers, Duration look, Reach everywhere, LongConsumer ask, Executor notifier) {
         this.timers = timers;
         this.look = look;
         this.everywhere = everywhere;
         this.ask = ask;
+        this.notifier = notifier;
     }
 
     /**
@@ -53,7 +61,13 @@ final class EverywhereQueue {
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
         waiters.add(new Waiter(index, owner, timers.nanos() + patience.toNanos(), done));
-        ask.accept(index);
+        if (highest.getAndAccumulate(index, Math::max) < index && asking.compareAndSet(false, true)) {
+            // One request covers all waiters of a batch.
+            notifier.execute(() -> {
+                asking.set(false);
+                ask.accept(highest.get());
+            });
+        }
         check(); // the news may have come between the first look and the entry in the queue
         watchDeadlines();
         return done;
@@ -65,9 +79,13 @@ final class EverywhereQueue {
 
     /** Some member has applied more, or is out of reach. */
     void check() {
-        if (waiters.isEmpty()) {
-            return;
+        if (!waiters.isEmpty() && checking.compareAndSet(false, true)) {
+            notifier.execute(this::completeReady);
         }
+    }
+
+    private void completeReady() {
+        checking.set(false);
         long now = timers.nanos();
         List<Waiter> ready = new ArrayList<>();
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
@@ -85,7 +103,9 @@ final class EverywhereQueue {
             timers.after(look, () -> {
                 watching.set(false);
                 check();
-                waiters.stream().mapToLong(Waiter::index).max().ifPresent(ask);
+                if (!waiters.isEmpty()) {
+                    ask.accept(highest.get());
+                }
                 watchDeadlines();
             });
         }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,7 +27,8 @@ import org.trestle.cluster.transport.PeerTransport;
  *
  * <p>A node serves while it has heard from a quorum within the lease and its announced epoch is not over. The leader
  * declares a member lost when it was silent for lease and margin, or at once when its process has ended or has taken
- * leave. All decisions are made on one executor; questions may come from any thread.
+ * leave. All decisions are made on the control executor. Listeners and waiting callers are notified on a second executor, so their
+ * work cannot delay a decision. Queries are thread-safe.
  */
 public final class Liveness implements AutoCloseable {
     /** To a node that serves nobody, a member that missed this many pings is not up. */
@@ -50,6 +52,7 @@ public final class Liveness implements AutoCloseable {
     private final Lease lease;
     private final Timers timers;
     private final Executor loop;
+    private final Executor notifier;
     private final Pings pings;
     private final AppliedNews position;
     private final EverywhereQueue waiting;
@@ -104,7 +107,8 @@ public final class Liveness implements AutoCloseable {
             LivenessCommands announcer,
             Lease lease,
             Timers timers,
-            Executor loop) {
+            Executor loop,
+            Executor notifier) {
         this.transport = transport;
         this.log = log;
         this.members = members;
@@ -112,10 +116,11 @@ public final class Liveness implements AutoCloseable {
         this.lease = lease;
         this.timers = timers;
         this.loop = loop;
+        this.notifier = notifier;
         pings = new Pings(
                 transport, members, timers, lease.ping(), applied::get, () -> loop.execute(this::news), this::answered);
         position = new AppliedNews(transport, members, pings, applied::get, loop, this::learned);
-        waiting = new EverywhereQueue(timers, lease.ping().dividedBy(4), this::isEverywhere, position::want);
+        waiting = new EverywhereQueue(timers, lease.ping().dividedBy(4), this::isEverywhere, position::want, notifier);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
         between = lease.ping();
@@ -128,7 +133,12 @@ public final class Liveness implements AutoCloseable {
         });
     }
 
-    /** Begins to ping, to judge, and to announce this node's epoch; {@code loop} runs one task at a time, in order. */
+    /**
+     * Begins to ping, to judge, and to announce this node's epoch. Both executors must run one task at a time, in order.
+     *
+     * @param loop makes the decisions
+     * @param notifier calls the listeners and completes the stages of {@link #everywhere}
+     */
     public static Liveness start(
             PeerTransport transport,
             ReplicatedLog log,
@@ -136,8 +146,9 @@ public final class Liveness implements AutoCloseable {
             LivenessCommands announcer,
             Lease lease,
             Timers timers,
-            Executor loop) {
-        Liveness liveness = new Liveness(transport, log, members, announcer, lease, timers, loop);
+            Executor loop,
+            Executor notifier) {
+        Liveness liveness = new Liveness(transport, log, members, announcer, lease, timers, loop, notifier);
         loop.execute(() -> {
             liveness.keepLooking();
         });
@@ -267,8 +278,9 @@ public final class Liveness implements AutoCloseable {
         }
         announcing = true;
         long before = gaps;
-        announcer
-                .announce()
+        // The listeners must have ended the streams of the previous epoch before the next one begins.
+        CompletableFuture.completedFuture(announcer)
+                .thenComposeAsync(LivenessCommands::announce, notifier)
                 .whenComplete((epoch, failure) -> loop.execute(() -> {
                     announcing = false;
                     if (failure == null && before == gaps) {
@@ -295,7 +307,8 @@ public final class Liveness implements AutoCloseable {
                     "fenced: {}; streams are closed and logins refused until this node has a quorum and a new run",
                     silent ? "no word from a quorum for " + lease.lease().toMillis() + " ms" : "this run is over");
         }
-        List.copyOf(listeners).forEach(listener -> listener.accept(may));
+        List<Consumer<Boolean>> current = List.copyOf(listeners);
+        notifier.execute(() -> current.forEach(listener -> listener.accept(may)));
     }
 
     private void lead(boolean leads, long now) {
@@ -434,11 +447,12 @@ public final class Liveness implements AutoCloseable {
                 : pings.lastGone(member) != 0 ? Ending.KILLED : Ending.SILENT;
     }
 
-    /** Told of every change of {@link #serving}, in order, on the executor; first the present value. */
+    /** Reports the current value of {@link #serving} and then every change, in order, on the notifier. */
     public Subscription onServing(Consumer<Boolean> listener) {
         loop.execute(() -> {
             listeners.add(listener);
-            listener.accept(serving);
+            boolean now = serving;
+            notifier.execute(() -> listener.accept(now));
         });
         return () -> loop.execute(() -> listeners.remove(listener));
     }

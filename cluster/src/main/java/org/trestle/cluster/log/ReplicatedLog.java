@@ -16,6 +16,14 @@ public interface ReplicatedLog {
      */
     CompletionStage<byte[]> submit(byte[] command);
 
+    /**
+     * Like {@link #submit}, but the command overtakes this node's queued commands and is not refused when the queue is full. It is
+     * meant for the few commands that failover depends on.
+     */
+    default CompletionStage<byte[]> submitUrgent(byte[] command) {
+        return submit(command);
+    }
+
     /** Runs {@code submitting}, whose commands travel together where they can. What others submit may wait for its end. */
     default void together(Runnable submitting) {
         submitting.run();

@@ -71,9 +71,8 @@ public final class ClusterNode implements Cluster, Membership {
      * stopped in the middle of joining or leaving goes on, or goes back, and says which. Fails with a
      * {@link LogException} that names what cannot be used.
      *
-     * @param loops the loops of the connections between nodes; none is ever blocked
-     * @param loop one of them, which runs this node's decisions; best the one that has the timers, because what they begin
-     *     is mostly a decision
+     * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own threads
+     * @param loop the one of them that notifies listeners; preferably the one that runs {@code timers}
      */
     public static CompletionStage<ClusterNode> open(
             ClusterSettings settings,

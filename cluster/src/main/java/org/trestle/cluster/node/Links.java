@@ -1,5 +1,6 @@
 package org.trestle.cluster.node;
 
+import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -44,6 +45,9 @@ interface Links extends AutoCloseable {
 
     /** How this node asks as a guest. */
     MemberQueries guests();
+
+    /** The event loop of the control plane, which must not run client work. */
+    EventLoop control();
 
     @Override
     void close();

@@ -1,5 +1,6 @@
 package org.trestle.cluster.node;
 
+import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -80,7 +81,16 @@ final class LocalMember {
         long bears = Memory.admitted(Runtime.getRuntime().maxMemory());
         announcer = new NodeAnnouncer(
                 parts.nodes(), parts.tables(), () -> parts.state().bears(identity.node(), bears), record);
-        liveness = Liveness.start(transport, log, members, announcer, lease, parts.timers(), parts.loop());
+        EventLoop control = parts.links().control();
+        liveness = Liveness.start(
+                transport.control(),
+                log,
+                members,
+                announcer,
+                lease,
+                parts.timers().on(control),
+                control,
+                parts.loop());
         leaders = new LeaderWatch(parts.timers(), identity.node(), liveness::stoodStill, parts.witnesses()::elected);
         bus = new TransportBus(
                 transport,
@@ -156,7 +166,7 @@ final class LocalMember {
                                     transport,
                                     parts.state(),
                                     parts.settings().tuning(),
-                                    parts.timers())
+                                    parts.timers().on(parts.links().control()))
                             .thenApply(log ->
                                     new LocalMember(parts, identity, link, log, book, start == LogEngine.Start.JOIN))
                             .exceptionallyCompose(failure -> link.close()
@@ -177,11 +187,11 @@ final class LocalMember {
 
     private void refresh() {
         if (refreshing.compareAndSet(false, true)) {
-            parts.loop().execute(this::refreshNow);
+            parts.links().control().execute(this::refreshNow);
         }
     }
 
-    /** Keeps the transport's book and the file beside the log in step with the members. On the loop. */
+    /** Keeps the transport's book and the file beside the log in step with the members. Runs on the control loop, because elections need the addresses. */
     private void refreshNow() {
         refreshing.set(false);
         LogStatus status = log.status();

@@ -1,6 +1,7 @@
 package org.trestle.cluster.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -12,6 +13,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.membership.MemberQueries;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.ControlThreads;
 import org.trestle.cluster.transport.GuestClient;
 import org.trestle.cluster.transport.GuestPolicy;
 import org.trestle.cluster.transport.GuestTrust;
@@ -26,6 +28,7 @@ final class NettyLinks implements Links {
     private static final Duration GUEST_ANSWER = Duration.ofSeconds(20);
 
     private final EventLoopGroup loops;
+    private final ControlThreads threads;
     private final Timers timers;
     private final MeterRegistry metrics;
     private final TransportLimits limits = TransportLimits.defaults();
@@ -33,14 +36,15 @@ final class NettyLinks implements Links {
 
     NettyLinks(EventLoopGroup loops, Timers timers, MeterRegistry metrics) {
         this.loops = loops;
-        this.timers = timers;
+        this.threads = new ControlThreads(loops);
+        this.timers = timers.on(threads.control());
         this.metrics = metrics;
         this.client = new GuestClient(loops, timers, limits);
     }
 
     @Override
     public CompletionStage<Link> listen(TransportIdentity identity, InetSocketAddress bind, Reception reception) {
-        NettyTransport transport = new NettyTransport(identity, loops, timers, limits, metrics);
+        NettyTransport transport = new NettyTransport(identity, loops, threads, timers, limits, metrics);
         for (String subject : reception.subjects()) {
             transport.handleGuest(
                     subject,
@@ -60,6 +64,11 @@ final class NettyLinks implements Links {
                         return transport.close();
                     }
                 });
+    }
+
+    @Override
+    public EventLoop control() {
+        return threads.control();
     }
 
     @Override
@@ -83,6 +92,7 @@ final class NettyLinks implements Links {
     @Override
     public void close() {
         client.close();
+        threads.close();
     }
 
     private record Invited(Reception reception) implements GuestPolicy {

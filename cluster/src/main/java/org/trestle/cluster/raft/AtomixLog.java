@@ -9,6 +9,7 @@ import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.utils.concurrent.Scheduled;
+import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,12 +87,13 @@ final class AtomixLog implements ReplicatedLog {
         this.self = Ids.member(setting.self());
         AtomixEngine.Options options = setting.options();
         Path path = setting.directory().path();
+        PeerTransport control = setting.transport().control();
         patience = new Patience(setting.tuning());
         clock = new QuorumClock();
         replica = new ReplicatedMachine(setting.machine(), applied, options.halt(), this::changed);
         Predicate<MemberId> abandoned = member -> setting.transport().abandoned(Ids.node(member));
         LeaderLoss loss = new LeaderLoss(timers, clock, this::elect, abandoned, setting.tuning());
-        link = new RaftLink(setting.transport(), timers, patience, clock, loss);
+        link = new RaftLink(control, timers, patience, clock, loss);
         LongSupplier usable = options.usableSpace();
         space = new DiskSpace(
                 path,
@@ -99,15 +101,15 @@ final class AtomixLog implements ReplicatedLog {
                 (long) options.segmentBytes() * RESERVED_SEGMENTS,
                 timers,
                 why -> LastWord.say(
-                        setting.transport(),
+                        control,
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
         MachineType type = new MachineType(replica);
         aside = new Aside(setting.tuning().election());
         raft = RaftOpening.context(setting, self, new RaftNet(this::send), type, this::committed);
-        news = new CommitNews(raft, setting.transport(), timers);
-        QuietBeats quiet = new QuietBeats(
-                raft, setting.transport(), timers, link, clock, setting.tuning(), setting.machine()::isAtRest);
+        news = new CommitNews(raft, control, timers);
+        QuietBeats quiet =
+                new QuietBeats(raft, control, timers, link, clock, setting.tuning(), setting.machine()::isAtRest);
         upkeep = RoleUpkeep.of(raft, clock, timers, quiet, setting.tuning().silence());
         Guards guards = new Guards(raft);
         readers = new LogReaders(raft);
@@ -129,7 +131,15 @@ final class AtomixLog implements ReplicatedLog {
         view = new LogView(raft, handler, clock, replica, link, handOver, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
-        pump = new CommandPump(Ids.number(setting.self()), setting.tuning(), timers, raft.getThreadContext(), applied);
+        // A timeout completes the futures of clients' commands, which is client work.
+        Timers commandTimers = setting.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
+        pump = new CommandPump(
+                Ids.number(setting.self()),
+                setting.tuning(),
+                commandTimers,
+                raft.getThreadContext(),
+                raft.getServiceManager().executor(),
+                applied);
         session = new LeaderSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers);
         refusals = setting.transport().onRefused(loss::onRefused);
@@ -350,6 +360,11 @@ final class AtomixLog implements ReplicatedLog {
     @Override
     public CompletionStage<byte[]> submit(byte[] command) {
         return pump.submit(Batch.Kind.COMMANDS, command);
+    }
+
+    @Override
+    public CompletionStage<byte[]> submitUrgent(byte[] command) {
+        return pump.submitUrgent(command);
     }
 
     @Override

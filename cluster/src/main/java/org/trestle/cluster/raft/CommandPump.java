@@ -48,6 +48,7 @@ final class CommandPump {
 
     private final Object lock = new Object();
     private final Deque<Waiting> queue = new ArrayDeque<>();
+    private final Deque<Waiting> urgent = new ArrayDeque<>();
     private final Deque<Waiting> sent = new ArrayDeque<>();
     private final AtomicLong pending = new AtomicLong();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -56,6 +57,7 @@ final class CommandPump {
     private final LogTuning tuning;
     private final Timers timers;
     private final Executor raftThread;
+    private final Executor applyingThread;
     private final AppliedIndex applied;
     private @Nullable LeaderSession session;
     private long firstSession;
@@ -64,16 +66,32 @@ final class CommandPump {
     private boolean sweeping;
     private volatile boolean closed;
 
-    CommandPump(long node, LogTuning tuning, Timers timers, Executor raftThread, AppliedIndex applied) {
+    CommandPump(
+            long node,
+            LogTuning tuning,
+            Timers timers,
+            Executor raftThread,
+            Executor applyingThread,
+            AppliedIndex applied) {
         this.node = node;
         this.tuning = tuning;
         this.timers = timers;
         this.raftThread = raftThread;
+        this.applyingThread = applyingThread;
         this.applied = applied;
     }
 
     /** Queues one command. Any thread. */
     CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command) {
+        return submit(kind, command, false);
+    }
+
+    /** Queues a command for the next batch, ahead of the backlog and regardless of its size. Thread-safe. */
+    CompletableFuture<byte[]> submitUrgent(byte[] command) {
+        return submit(Batch.Kind.COMMANDS, command, true);
+    }
+
+    private CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command, boolean isUrgent) {
         if (command.length > COMMAND_BYTES) {
             return CompletableFuture.failedFuture(new IllegalArgumentException(
                     "a command of " + command.length + " bytes; at most " + COMMAND_BYTES + " fit"));
@@ -84,21 +102,21 @@ final class CommandPump {
             return CompletableFuture.failedFuture(
                     new ClusterUnavailableException("this node's log is closed; the command was not sent"));
         }
-        if (pending.addAndGet(waiting.cost()) > tuning.pending()) {
+        if (pending.addAndGet(waiting.cost()) > tuning.pending() && !isUrgent) {
             pending.addAndGet(-waiting.cost());
             return CompletableFuture.failedFuture(new ClusterUnavailableException(
                     "more than " + tuning.pending() + " bytes of commands wait already; the command was not sent"));
         }
         boolean first;
         synchronized (lock) {
-            queue.add(waiting);
+            (isUrgent ? urgent : queue).add(waiting);
             first = !sweeping;
             sweeping = true;
         }
         if (first) {
             sweepLater();
         }
-        if (gathering.get() == 0) {
+        if (isUrgent || gathering.get() == 0) {
             wake();
         }
         return waiting.result;
@@ -140,6 +158,8 @@ final class CommandPump {
         closed = true;
         List<Waiting> left = new ArrayList<>();
         synchronized (lock) {
+            left.addAll(urgent);
+            urgent.clear();
             left.addAll(queue);
             left.addAll(sent);
             queue.clear();
@@ -173,7 +193,8 @@ final class CommandPump {
         next = entry.last() + 1;
         ready.submit(entry.encode(), (index, results) -> {
             underWay = false;
-            applied.await(index, () -> complete(batch, results));
+            // The callers' continuations are client work, which must not run on the Raft thread.
+            applyingThread.execute(() -> applied.await(index, () -> complete(batch, results)));
             pump();
         });
     }
@@ -182,15 +203,16 @@ final class CommandPump {
         List<Waiting> batch = new ArrayList<>();
         synchronized (lock) {
             long bytes = 0;
-            while (!queue.isEmpty()) {
-                Waiting head = queue.element();
+            Deque<Waiting> source = urgent.isEmpty() ? queue : urgent;
+            while (!source.isEmpty()) {
+                Waiting head = source.element();
                 boolean fits =
                         batch.isEmpty() || (bytes + head.cost() <= BATCH_BYTES && batch.get(0).kind == head.kind);
                 if (!fits) {
                     break;
                 }
                 bytes += head.cost();
-                batch.add(queue.remove());
+                batch.add(source.remove());
             }
             sent.addAll(batch);
         }
@@ -237,8 +259,11 @@ final class CommandPump {
                 unsent.addAll(queue);
                 queue.clear();
             }
-            sent.stream().takeWhile(waiting -> now - waiting.deadline > 0).forEach(unknown::add);
-            sweeping = !queue.isEmpty() || !sent.isEmpty();
+            while (!urgent.isEmpty() && now - urgent.element().deadline > 0) {
+                unsent.add(urgent.remove());
+            }
+            sent.stream().filter(waiting -> now - waiting.deadline > 0).forEach(unknown::add);
+            sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
             more = sweeping;
         }
         unsent.forEach(waiting -> {

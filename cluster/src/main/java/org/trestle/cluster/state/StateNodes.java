@@ -48,7 +48,7 @@ public final class StateNodes {
 
     /** Declares a node lost: all its entries of the directory end in this one entry, unless {@code epoch} is over. */
     public CompletionStage<Result> lost(NodeId node, long epoch) {
-        return submit(new Command.NodeLost(node, epoch));
+        return submission.submitUrgent(new Command.NodeLost(node, epoch)).thenApply(StateNodes::result);
     }
 
     /** Forgets a node that is no member any more, and ends what it has. The id can never be up again. */
@@ -57,9 +57,11 @@ public final class StateNodes {
     }
 
     private CompletionStage<Result> submit(Command command) {
-        return submission
-                .submit(command)
-                .thenApply(reply -> new Result(verdict(reply.status()), reply.index(), reply.detail()));
+        return submission.submit(command).thenApply(StateNodes::result);
+    }
+
+    private static Result result(Reply reply) {
+        return new Result(verdict(reply.status()), reply.index(), reply.detail());
     }
 
     private static Verdict verdict(Reply.Status status) {

@@ -14,6 +14,10 @@ record Submission(Supplier<ReplicatedLog> log) {
         return log.get().submit(CommandCodec.encode(command)).thenApply(Reply::decode);
     }
 
+    CompletionStage<Reply> submitUrgent(Command command) {
+        return log.get().submitUrgent(CommandCodec.encode(command)).thenApply(Reply::decode);
+    }
+
     static <T> CompletionStage<T> fail(String message) {
         return CompletableFuture.failedFuture(new ClusterUnavailableException(message));
     }

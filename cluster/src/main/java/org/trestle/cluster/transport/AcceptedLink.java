@@ -37,6 +37,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
     private @Nullable FrameWriter outbox;
     private @Nullable LinkRole role;
     private Timers.@Nullable Timer deadline;
+    private boolean helloSeen;
     private boolean tied;
     private int answering;
 
@@ -141,10 +142,12 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         FrameWriter out = outbox;
         if (known == null || out == null) {
             malformed("a frame before the handshake");
-        } else if (role == null && kind == FrameKind.HELLO && body.readableBytes() >= 2) {
+        } else if (!helloSeen && kind == FrameKind.HELLO && body.readableBytes() >= 2) {
             int newest = body.readUnsignedByte();
             int code = body.readUnsignedByte();
-            greeted(known, newest, body.isReadable() ? body.readUnsignedByte() : newest, code, out);
+            int oldest = body.isReadable() ? body.readUnsignedByte() : newest;
+            boolean control = body.isReadable() && body.readUnsignedByte() == Frames.CONTROL_LINK;
+            joinPlane(control, () -> greeted(known, newest, oldest, code, out));
         } else if (role == LinkRole.TELLS && kind == FrameKind.TELL) {
             told(known.node(), subject, body);
         } else if (role == LinkRole.REQUESTS && kind == FrameKind.REQUEST) {
@@ -152,6 +155,23 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         } else {
             malformed("a frame of kind " + kind + " that this link is not for");
         }
+    }
+
+    /** Continues on a loop of the link's plane. The peer sends nothing until its greeting is answered there. */
+    private void joinPlane(boolean control, Runnable answer) {
+        helloSeen = true;
+        ControlThreads threads = context.threads;
+        ChannelHandlerContext open = channel;
+        if (threads == null || open == null) {
+            answer.run();
+            return;
+        }
+        cancelDeadline();
+        LinkHandOff.move(open.channel(), control ? threads.control() : context.group.next(), () -> {
+            if (open.channel().isActive()) {
+                answer.run();
+            }
+        });
     }
 
     private void greeted(Peer known, int newest, int oldest, int code, FrameWriter out) {

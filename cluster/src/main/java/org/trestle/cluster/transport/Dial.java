@@ -135,10 +135,13 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
         }
         FrameWriter out = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         outbox = out;
-        ByteBuf greeting = Unpooled.buffer(3);
+        ByteBuf greeting = Unpooled.buffer(4);
         greeting.writeByte(Frames.VERSION);
         greeting.writeByte(link.role().code());
         greeting.writeByte(Frames.OLDEST);
+        if (context.isControl(loop)) {
+            greeting.writeByte(Frames.CONTROL_LINK);
+        }
         out.add(FrameKind.HELLO, "", 0, greeting);
     }
 

@@ -23,6 +23,9 @@ final class Frames {
 
     static final int OLDEST = 2;
 
+    /** Optional fourth byte of a greeting, which marks a control link. Releases without a control plane ignore it. */
+    static final int CONTROL_LINK = 1;
+
     private Frames() {}
 
     /** The newest version that this node and one of these versions both know; 0 when there is none. */

@@ -3,6 +3,7 @@ package org.trestle.cluster.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -23,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.StreamSupport;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +37,8 @@ final class LinkContext {
     private static final Logger LOG = LoggerFactory.getLogger(LinkContext.class);
 
     final EventLoopGroup group;
+    final List<EventLoop> dataLoops;
+    final @Nullable ControlThreads threads;
     final Timers timers;
     final TransportLimits limits;
     final TransportMeters meters;
@@ -55,16 +59,25 @@ final class LinkContext {
 
     LinkContext(
             EventLoopGroup group,
+            @Nullable ControlThreads threads,
             Timers timers,
             TransportLimits limits,
             TransportMeters meters,
             TransportIdentity identity) {
         this.group = group;
+        this.dataLoops = StreamSupport.stream(group.spliterator(), false)
+                .map(EventLoop.class::cast)
+                .toList();
+        this.threads = threads;
         this.timers = timers;
         this.limits = limits;
         this.meters = meters;
         this.tls = new PeerTls(identity, timers::now);
         this.epoll = epoll(group);
+    }
+
+    boolean isControl(EventLoop loop) {
+        return threads != null && threads.control() == loop;
     }
 
     PeerTls tls() {
@@ -106,7 +119,7 @@ final class LinkContext {
         return socketType(group);
     }
 
-    private static boolean epoll(EventLoopGroup group) {
+    static boolean epoll(EventLoopGroup group) {
         return group instanceof IoEventLoopGroup io && io.isIoType(EpollIoHandler.class);
     }
 

@@ -2,22 +2,17 @@ package org.trestle.cluster.transport;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.FastThreadLocal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -35,41 +30,38 @@ public final class NettyTransport implements PeerTransport {
     private final GuestDesk guests;
     private final PortListener listener;
     private final Object bookLock = new Object();
-    private final Map<NodeId, RequestLink> requestLinks = new ConcurrentHashMap<>();
-    private final List<LoopLinks> loops = new ArrayList<>();
-    private final FastThreadLocal<LoopLinks> ownLoop = new FastThreadLocal<>() {
-        @Override
-        protected LoopLinks initialValue() {
-            return loopOfThisThread();
-        }
-    };
+    private final Plane data;
+
+    /** The data plane, followed by the control plane if there is one. */
+    private final List<Plane> planes;
+
     private boolean closed;
 
-    /** {@code group} stays the caller's: it must outlive the transport, and is not shut down by it. */
+    /** Creates a transport without a control plane: all links run on {@code group}. */
     public NettyTransport(
             TransportIdentity identity,
             EventLoopGroup group,
             Timers timers,
             TransportLimits limits,
             MeterRegistry meters) {
-        context = new LinkContext(group, timers, limits, new TransportMeters(meters), identity);
+        this(identity, group, null, timers, limits, meters);
+    }
+
+    /** {@code group} and {@code threads} belong to the caller and must outlive the transport. */
+    public NettyTransport(
+            TransportIdentity identity,
+            EventLoopGroup group,
+            @Nullable ControlThreads threads,
+            Timers timers,
+            TransportLimits limits,
+            MeterRegistry meters) {
+        context = new LinkContext(group, threads, timers, limits, new TransportMeters(meters), identity);
         accepted = new Accepted(limits.connectionsPerPeer(), limits.handshakes());
         guests = new GuestDesk(timers, limits);
         listener = new PortListener(context, accepted, guests);
-        for (EventExecutor executor : group) {
-            if (executor instanceof EventLoop loop) {
-                loops.add(new LoopLinks(context, loop));
-            }
-        }
-        context.called = this::callBack;
-    }
-
-    /** It is there again: links to it need not wait for the end of their pauses. */
-    private void callBack(NodeId node) {
-        Stream.<DialledLink>concat(
-                        Stream.ofNullable(requestLinks.get(node)),
-                        loops.stream().flatMap(loop -> Stream.ofNullable(loop.to(node))))
-                .forEach(link -> link.loop().execute(link::connect));
+        data = new Plane(this, context, context.dataLoops);
+        planes = threads == null ? List.of(data) : List.of(data, new Plane(this, context, List.of(threads.control())));
+        context.called = node -> planes.forEach(plane -> plane.redial(node));
     }
 
     /** Opens the cluster port; fails with an {@link java.io.IOException} that names it, and what to do. */
@@ -119,10 +111,7 @@ public final class NettyTransport implements PeerTransport {
         accepted.closeAll();
         context.lookup.close();
         context.meters.close();
-        // What each loop was told to hang up is hung up before whatever is told to it now.
-        CompletableFuture<?>[] done = loops.stream()
-                .map(loop -> CompletableFuture.runAsync(() -> {}, loop.loop()))
-                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?>[] done = planes.stream().map(Plane::settled).toArray(CompletableFuture<?>[]::new);
         return port.thenCompose(released -> CompletableFuture.allOf(done));
     }
 
@@ -138,16 +127,12 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
-        RequestLink link = requestLinks.get(to);
-        if (link == null) {
-            return CompletableFuture.failedFuture(
-                    new PeerException(PeerException.Kind.UNREACHABLE, "node " + to + " is not a member"));
-        }
-        if (Frames.FIXED + Frames.subject(subject).length() + body.length > context.limits.frameBytes()) {
-            return CompletableFuture.failedFuture(new PeerException(
-                    PeerException.Kind.UNREACHABLE, "a request of " + body.length + " bytes is too long to be sent"));
-        }
-        return link.ask(subject, body, timeout);
+        return data.request(to, subject, body, timeout);
+    }
+
+    @Override
+    public PeerTransport control() {
+        return planes.get(planes.size() - 1);
     }
 
     @Override
@@ -157,33 +142,12 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public EventExecutor loop() {
-        return ownLoop.get().loop();
+        return data.loop();
     }
 
     @Override
     public boolean tell(NodeId to, String subject, ByteBuf body) {
-        LoopLinks own = ownLoop.get();
-        if (own.loop().inEventLoop()) {
-            return tell(own, to, subject, body);
-        }
-        if (!writable(to)) {
-            body.release();
-            context.meters.tellDropped(TransportMeters.Reason.NO_LINK);
-            return false;
-        }
-        own.loop().execute(() -> tell(own, to, subject, body));
-        return true;
-    }
-
-    private boolean tell(LoopLinks from, NodeId to, String subject, ByteBuf body) {
-        TellLink link = from.to(to);
-        if (link == null || Frames.FIXED + subject.length() + body.readableBytes() > context.limits.frameBytes()) {
-            body.release();
-            context.meters.tellDropped(
-                    link == null ? TransportMeters.Reason.NO_LINK : TransportMeters.Reason.QUEUE_FULL);
-            return false;
-        }
-        return link.tell(subject, body);
+        return data.tell(to, subject, body);
     }
 
     @Override
@@ -193,32 +157,17 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public void flush(NodeId to) {
-        LoopLinks own = ownLoop.get();
-        TellLink link = own.loop().inEventLoop() ? own.to(to) : null;
-        if (link != null) {
-            link.flush();
-        }
+        data.flush(to);
     }
 
     @Override
     public boolean writable(NodeId to) {
-        TellLink link = ownLoop.get().to(to);
-        return link != null && link.writable();
+        return data.writable(to);
     }
 
     @Override
     public void onWritable(NodeId to, Runnable task) {
-        LoopLinks own = ownLoop.get();
-        if (!own.loop().inEventLoop()) {
-            own.loop().execute(() -> onWritable(to, task));
-            return;
-        }
-        TellLink link = own.to(to);
-        if (link == null) {
-            own.loop().execute(task);
-        } else {
-            link.onWritable(task);
-        }
+        data.onWritable(to, task);
     }
 
     @Override
@@ -247,31 +196,20 @@ public final class NettyTransport implements PeerTransport {
                     accepted.close(node);
                 }
                 if (now == null || !now.address().equals(peer.address())) {
-                    hangUp(requestLinks.remove(node));
+                    planes.forEach(plane -> plane.hangUp(node));
                 }
             });
-            book.values().forEach(peer -> requestLinks.computeIfAbsent(peer.node(), fresh -> dial(peer)));
             List<Peer> peers = List.copyOf(book.values());
-            loops.forEach(loop -> loop.loop().execute(() -> loop.update(peers)));
+            planes.forEach(plane -> plane.update(peers));
         }
     }
 
-    /** On the loop of those that ask: what goes from one loop to another wakes both. */
-    private RequestLink dial(Peer peer) {
-        RequestLink link = new RequestLink(context, loops.get(0).loop(), peer, this::silent);
-        link.loop().execute(link::connect);
-        return link;
-    }
-
-    private static void hangUp(@Nullable RequestLink link) {
-        if (link != null) {
-            link.loop().execute(() -> link.close("it is no longer a member there"));
+    /** A request link of {@code plane} has timed out. A silent control link means that the whole path is probably dead. */
+    void silent(Plane plane, NodeId node) {
+        plane.dropOneWayLinks(node);
+        if (plane != data) {
+            data.dropOneWayLinks(node);
         }
-    }
-
-    /** One-way links cannot see that nobody reads them; the request link can. */
-    private void silent(NodeId node) {
-        loops.forEach(loop -> loop.loop().execute(() -> loop.drop(node, "nothing was heard")));
     }
 
     @Override
@@ -290,14 +228,5 @@ public final class NettyTransport implements PeerTransport {
     public boolean abandoned(NodeId node) {
         Peer peer = context.peer(node);
         return peer != null && peer.ties().areAbandoned();
-    }
-
-    private LoopLinks loopOfThisThread() {
-        for (LoopLinks links : loops) {
-            if (links.loop().inEventLoop()) {
-                return links;
-            }
-        }
-        return loops.get(0);
     }
 }

@@ -22,6 +22,14 @@ public interface PeerTransport {
     NodeId self();
 
     /**
+     * Returns a view of this transport for Raft and liveness. Its messages have their own connections and are sent and handled on the
+     * control thread, so they never queue behind client traffic. Their handlers must not do client work.
+     */
+    default PeerTransport control() {
+        return this;
+    }
+
+    /**
      * Asks {@code to} and completes with its answer. Requests of one subject to one node are sent in the order of the
      * calls. Fails with {@link PeerException}: refused (nobody listens there), unreachable, timed out, or failed there.
      */

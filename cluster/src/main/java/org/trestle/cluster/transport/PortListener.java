@@ -44,8 +44,9 @@ final class PortListener {
     }
 
     private void bind(InetAddress address, int port, CompletableFuture<Void> bound) {
+        ControlThreads threads = context.threads;
         ChannelFuture binding = new ServerBootstrap()
-                .group(context.group)
+                .group(threads == null ? context.group : threads.acceptor())
                 .channel(context.serverType())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, context.limits.handshakes())

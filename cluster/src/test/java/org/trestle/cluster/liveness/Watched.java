@@ -64,7 +64,14 @@ final class Watched {
     private void watch(TestNode node) {
         View view = new View(node);
         Liveness liveness = Liveness.start(
-                node.transport(), node.log(), view, announcer(node), LEASE, node.process(), node.process());
+                node.transport(),
+                node.log(),
+                view,
+                announcer(node),
+                LEASE,
+                node.process(),
+                node.process(),
+                Runnable::run);
         List<Boolean> serving = new ArrayList<>();
         liveness.onServing(serving::add);
         TransportBus bus = new TransportBus(

@@ -1,6 +1,7 @@
 package org.trestle.cluster.node;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.net.InetSocketAddress;
@@ -51,7 +52,16 @@ final class Grounds implements AutoCloseable {
     private final Timers timers = new SystemTimers(loops.next());
     private final List<ClusterNode> open = new ArrayList<>();
 
+    /** The event loops that a node shares with its clients. */
+    EventLoopGroup clientLoops() {
+        return loops;
+    }
+
     ClusterSettings settings(Path data, int number) {
+        return settings(data, number, LEASE);
+    }
+
+    ClusterSettings settings(Path data, int number, Duration lease) {
         String host = address(number).host();
         return new ClusterSettings(
                 data,
@@ -60,7 +70,7 @@ final class Grounds implements AutoCloseable {
                 new NodeAddress(host, PORT),
                 new NodeAddress(host, 5222),
                 TUNING,
-                LEASE);
+                lease);
     }
 
     ClusterNode open(ClusterSettings settings) throws Exception {

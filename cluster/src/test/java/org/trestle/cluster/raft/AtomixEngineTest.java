@@ -2,13 +2,20 @@ package org.trestle.cluster.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.trestle.cluster.log.EngineConformance;
 import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.log.Nodes;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.log.Tally;
 
 /** The Atomix engine keeps the rules of every engine. */
 final class AtomixEngineTest extends EngineConformance {
@@ -33,5 +40,31 @@ final class AtomixEngineTest extends EngineConformance {
             String[] snapshots = atomix.directory().toFile().list((parent, name) -> name.endsWith(".snapshot"));
             assertEquals(1, snapshots == null ? 0 : snapshots.length);
         });
+    }
+
+    @Test
+    void anUrgentCommandOvertakesAFullQueue() {
+        LogTuning usual = Nodes.TUNING;
+        LogTuning small = new LogTuning(usual.election(), usual.heartbeat(), usual.request(), usual.submit(), 4096);
+        try (Nodes nodes = new Nodes(directory, this::engine, Tally::new, small)) {
+            Nodes.Node node = nodes.add().start(LogEngine.Start.BOOTSTRAP);
+            Nodes.submit(node, "first", 1);
+            List<CompletableFuture<byte[]>> results = new ArrayList<>();
+            node.log().together(() -> {
+                for (int i = 0; i < 100; i++) {
+                    results.add(node.log().submit(Nodes.bytes("client" + i)).toCompletableFuture());
+                }
+                assertTrue(results.get(99).isCompletedExceptionally(), "the queue is full");
+                results.add(node.log()
+                        .submitUrgent(Nodes.bytes("an urgent command"))
+                        .toCompletableFuture());
+            });
+
+            Nodes.get(results.get(100));
+            Nodes.get(results.get(0));
+            assertEquals(
+                    List.of("an urgent command", "client0"),
+                    node.tally().words().subList(1, 3));
+        }
     }
 }
