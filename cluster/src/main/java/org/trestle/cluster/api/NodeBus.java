@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 
 /**
  * Sends frames straight from node to node, in order for all that one event loop sends to one node. A frame that was taken
@@ -46,6 +47,14 @@ public interface NodeBus {
      * arrives there on one loop.
      */
     Verdict send(NodeId node, ByteBuf frame);
+
+    /**
+     * Returns whether the node's budget for frames in flight has room for a frame of this size and priority, and records a refusal
+     * if it has not. A caller asks before it sends on behalf of a peer. Thread-safe.
+     */
+    default boolean admits(int bytes, Priority priority) {
+        return true;
+    }
 
     /** Like {@link #send}, but a frame that cannot go now waits until it can, or is given back. */
     Verdict sendOrKeep(NodeId node, ByteBuf frame);

@@ -22,7 +22,19 @@ public enum Resource {
             "requests to rooms that await a commit",
             "check the disks and the network of the nodes, or " + Remedy.MORE_HEAP),
 
-// Sessions and routing.
+    // Sessions and routing.
+    SESSION_MEMORY(Unit.BYTES, "the queues and state of sessions", Remedy.SLOW_CLIENTS),
+    SESSION_OUTPUT(Unit.BYTES, "output that clients have not read", Remedy.SLOW_CLIENTS),
+    SESSION_REPLICAS(Unit.BYTES, "the replicas of sessions", Remedy.MORE_HEAP),
+    ROUTING_QUEUES(
+            Unit.BYTES,
+            "stanzas that await delivery or a failover",
+            "connect missing call bridges, or " + Remedy.MORE_HEAP),
+    PRESENCE_TRACKING(Unit.BYTES, "tracking which sessions have seen whose presence", Remedy.MORE_HEAP),
+    BUS_FRAMES(
+            Unit.BYTES,
+            "stanzas in flight to other nodes",
+            "check the network between the nodes, or " + Remedy.MORE_HEAP),
 
 // HTTP and other transports before login.
 
@@ -39,6 +51,8 @@ public enum Resource {
     private static final class Remedy {
         static final String MORE_HEAP =
                 "give the nodes a larger heap (-Xmx in TRESTLE_JAVA_OPTS) and restart them one at a time";
+        static final String SLOW_CLIENTS =
+                "look for clients that flood others or do not read with \"xmpp sessions\", or " + MORE_HEAP;
         static final String FEWER_ACCOUNTS = "delete unused accounts, or " + MORE_HEAP;
         static final String FEWER_ROOMS =
                 "find the largest rooms with \"xmpp room list\" and destroy those that are not needed, or " + MORE_HEAP;

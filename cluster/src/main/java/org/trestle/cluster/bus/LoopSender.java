@@ -11,6 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus.Verdict;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 
 /** All that one event loop sends to other nodes, and what comes back of it. Confined to that loop. */
 final class LoopSender {
@@ -96,6 +97,9 @@ final class LoopSender {
         ByteBuf head = frame.alloc().buffer(length <= COPIED ? Tag.LENGTH + length : Tag.LENGTH);
         tag.write(head);
         if (length > COPIED) {
+            if (frame.capacity() > frame.writerIndex() + COPIED) {
+                frame.capacity(frame.writerIndex()); // The budget counts the readable bytes.
+            }
             return Unpooled.wrappedBuffer(head, frame);
         }
         head.writeBytes(frame);
@@ -117,15 +121,16 @@ final class LoopSender {
         if (epoch == 0 || bus.isOver(node, receiver)) {
             return null;
         }
-        Outgoing fresh = new Outgoing(node, epoch, receiver, frame -> bus.tell(node, frame));
+        Outgoing fresh = new Outgoing(node, epoch, receiver, bus.budget(), frame -> bus.tell(node, frame));
         links.put(node, fresh);
         return fresh;
     }
 
     private Verdict giveBackLater(Outgoing.Sent sent) {
-        if (backBytes > Outgoing.MOST) {
+        if (backBytes > Outgoing.MOST || !bus.budget().admits(sent.frame().readableBytes(), Priority.RESERVED)) {
             return refuse(sent.frame());
         }
+        bus.budget().acquire(sent.frame());
         backBytes += sent.frame().readableBytes();
         back.add(sent);
         lookLater();
@@ -239,6 +244,7 @@ final class LoopSender {
 
     private void giveBack(Outgoing.Sent sent) {
         ByteBuf frame = sent.frame();
+        bus.budget().release(frame);
         frame.skipBytes(Tag.LENGTH);
         try {
             bus.giveBack(sent);
@@ -258,6 +264,7 @@ final class LoopSender {
         links.clear();
         List<Outgoing.Sent> all = new ArrayList<>();
         for (Outgoing.Sent sent : back) {
+            bus.budget().release(sent.frame());
             if (sent.had()) {
                 sent.frame().release();
             } else {

@@ -48,6 +48,7 @@ final class Outgoing {
     private final long sender;
     private final long receiver;
     private final Predicate<ByteBuf> link;
+    private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
      * What the other node has acknowledged is kept until it has passed it on, to the node that would go on with the receiver's
@@ -67,7 +68,8 @@ final class Outgoing {
     private int looks;
 
     /** {@code link} gives a frame to the link, whose reference it takes; false when there is none. */
-    Outgoing(NodeId node, long sender, long receiver, Predicate<ByteBuf> link) {
+    Outgoing(NodeId node, long sender, long receiver, FrameBudget budget, Predicate<ByteBuf> link) {
+        this.budget = budget;
         this.node = node;
         this.sender = sender;
         this.receiver = receiver;
@@ -107,7 +109,7 @@ final class Outgoing {
 
     /** Whether there is room for so many bytes more. */
     boolean fits(int length) {
-        return bytes + length <= MOST;
+        return bytes + length <= MOST && budget.admits(length, bytes, unacknowledged.size());
     }
 
     /** The number that the next frame has. */
@@ -126,6 +128,7 @@ final class Outgoing {
             return false;
         }
         unacknowledged.add(sent);
+        budget.acquire(sent.frame());
         bytes += sent.frame().readableBytes();
         if (gone) {
             told++;
@@ -147,6 +150,9 @@ final class Outgoing {
             had.add(sent);
         }
         acknowledged = count;
+        while (!had.isEmpty() && budget.isScarce()) {
+            forgetOldest();
+        }
         told = (int) Math.max(0, told - fresh);
         if (fresh > 0) {
             looks = 0;
@@ -183,7 +189,7 @@ final class Outgoing {
 
     /** Called now and then while something waits for an acknowledgement; {@code open}: the link takes frames. */
     void look(boolean open, long now) {
-        while (!had.isEmpty() && (hadBytes > MOST || now - had.element().at > KEPT_NANOS)) {
+        while (!had.isEmpty() && (hadBytes > MOST || budget.isScarce() || now - had.element().at > KEPT_NANOS)) {
             forgetOldest();
         }
         if (!open || unacknowledged.isEmpty()) {
@@ -204,10 +210,11 @@ final class Outgoing {
     private void forgetOldest() {
         ByteBuf frame = had.remove().frame;
         hadBytes -= frame.readableBytes();
+        budget.release(frame);
         frame.release();
     }
 
-    /** Takes out all that is kept, in order. */
+    /** Removes all frames, in order. They stay charged to the budget until the caller releases them. */
     List<Sent> drain() {
         List<Sent> all = new ArrayList<>(unacknowledged.size());
 

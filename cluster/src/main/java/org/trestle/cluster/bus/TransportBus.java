@@ -26,6 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.liveness.MemberView;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
@@ -49,11 +51,14 @@ public final class TransportBus implements NodeBus {
     /** For one that has been silent for as long already: its connections stay open, and bring nothing. */
     private static final int FEW_LOOKS = 20;
 
+    private static final int DIRECT_MEMORY_PERCENT = 12;
+
     private final PeerTransport transport;
     private final MemberView members;
     private final LongSupplier epoch;
     private final LongSupplier position;
     private final Timers timers;
+    private final FrameBudget budget;
     private final Counter sent;
     private final Counter received;
     private final Counter unreachable;
@@ -82,6 +87,19 @@ public final class TransportBus implements NodeBus {
             LongSupplier position,
             Timers timers,
             MeterRegistry metrics) {
+        this(transport, members, epoch, position, timers, NodeMemory.directPercent(DIRECT_MEMORY_PERCENT), metrics);
+    }
+
+    /** @param maxBytes the limit of all frames that are kept for other nodes */
+    TransportBus(
+            PeerTransport transport,
+            MemberView members,
+            LongSupplier epoch,
+            LongSupplier position,
+            Timers timers,
+            long maxBytes,
+            MeterRegistry metrics) {
+        this.budget = new FrameBudget(maxBytes, metrics);
         this.transport = transport;
         this.members = members;
         this.epoch = epoch;
@@ -100,6 +118,15 @@ public final class TransportBus implements NodeBus {
     @Override
     public Verdict send(NodeId node, ByteBuf frame) {
         return send(node, frame, false);
+    }
+
+    @Override
+    public boolean admits(int bytes, Priority priority) {
+        return budget.admits(bytes, priority);
+    }
+
+    FrameBudget budget() {
+        return budget;
     }
 
     @Override

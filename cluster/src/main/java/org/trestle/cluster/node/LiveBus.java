@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 
 /** The bus of whichever membership the node is in; between two memberships nobody can be reached. */
 final class LiveBus implements NodeBus {
@@ -40,6 +41,12 @@ final class LiveBus implements NodeBus {
             return Verdict.UNREACHABLE;
         }
         return bus.send(node, frame);
+    }
+
+    @Override
+    public boolean admits(int bytes, Priority priority) {
+        NodeBus bus = current;
+        return bus == null || bus.admits(bytes, priority);
     }
 
     @Override

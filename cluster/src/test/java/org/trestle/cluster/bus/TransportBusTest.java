@@ -27,6 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus.Verdict;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.liveness.MemberView;
 import org.trestle.cluster.sim.SimNetwork;
 import org.trestle.cluster.sim.SimProcess;
@@ -84,14 +86,19 @@ final class TransportBusTest {
         /** In seconds. */
         final List<Long> ages = new ArrayList<>();
 
+        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final TransportBus bus;
         long epoch;
 
         End(NodeId self) {
+            this(self, 64 << 20);
+        }
+
+        End(NodeId self, long maxBytes) {
             epoch = members.epoch(self);
             PeerTransport transport = network.open(process, self, BOOK.get(self));
             transport.addresses(BOOK);
-            bus = new TransportBus(transport, members, () -> epoch, () -> 7, process, new SimpleMeterRegistry());
+            bus = new TransportBus(transport, members, () -> epoch, () -> 7, process, maxBytes, registry);
             bus.receive((from, frame) -> received.add(frame.readInt()));
             bus.giveBack(back -> {
                 assertEquals(7, back.position());
@@ -144,6 +151,26 @@ final class TransportBusTest {
         pass(1000);
         assertEquals(upTo(count), b.received, "seed " + seed);
         assertEquals(List.of(), a.returned, "seed " + seed);
+    }
+
+    @Test
+    void framesForASilentNodeAreBoundedAndLeaveRoomForTheOthers() {
+        End sender = new End(C, 1 << 20);
+        network.cut(C, B);
+        int taken = 0;
+        while (sender.bus.sendOrKeep(B, number(taken)) != Verdict.UNREACHABLE) {
+            assertTrue(++taken < 4096, "tiny frames must be charged with their overhead");
+        }
+        assertTrue(sender.bus.admits(1000, Priority.ACCOUNT));
+        assertFalse(sender.bus.admits(300_000, Priority.ANONYMOUS));
+        assertEquals(Verdict.SENT, sender.bus.sendOrKeep(A, number(7)));
+        pass(1000);
+        assertEquals(List.of(7), a.received);
+
+        members.ended.add(20L);
+        pass(1000);
+        assertEquals(upTo(taken), sender.returned);
+        assertEquals(0, sender.registry.get(Budget.USED_METER).gauge().value());
     }
 
     @Test

@@ -1,8 +1,10 @@
 package org.trestle.xmpp.stanza;
 
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.ElementReader;
@@ -16,8 +18,17 @@ import org.trestle.xmpp.xml.XmlWriter;
 public final class Payload {
     public static final Payload EMPTY = new Payload(new byte[0]);
 
+    private static final AtomicIntegerFieldUpdater<Payload> HOLDERS =
+            AtomicIntegerFieldUpdater.newUpdater(Payload.class, "holders");
+
     private final byte[] bytes;
-    private volatile @Nullable List<Element> elements;
+
+    /** The reference is weak because a tree can take twenty times as much as its bytes, and queues account only for the bytes. */
+    private volatile @Nullable WeakReference<List<Element>> elements;
+
+    @SuppressWarnings("UnusedVariable") // It is accessed through HOLDERS.
+    private volatile int holders;
+
     private volatile @Nullable Written written;
 
     private Payload(byte[] bytes) {
@@ -35,7 +46,7 @@ public final class Payload {
             return EMPTY;
         }
         Payload payload = new Payload(XmlWriter.bytes(list, Namespaces.CLIENT));
-        payload.elements = list;
+        payload.elements = new WeakReference<>(list);
         return payload;
     }
 
@@ -60,12 +71,27 @@ public final class Payload {
 
     /** The elements, parsed at the first call; names without a namespace of their own are in {@code jabber:client}. */
     public List<Element> elements() {
-        List<Element> parsed = elements;
+        List<Element> parsed = cached();
         if (parsed == null) {
             parsed = bytes.length == 0 ? List.of() : ElementReader.elements(bytes, Namespaces.CLIENT);
-            elements = parsed;
+            elements = new WeakReference<>(parsed);
         }
         return parsed;
+    }
+
+    private @Nullable List<Element> cached() {
+        WeakReference<List<Element>> reference = elements;
+        return reference == null ? null : reference.get();
+    }
+
+    /** Counts one more queue that holds this payload. Returns true for the first one, which pays for the bytes. */
+    public boolean addHolder() {
+        return HOLDERS.getAndIncrement(this) == 0;
+    }
+
+    /** Undoes {@link #addHolder}. Returns true for the last queue. */
+    public boolean removeHolder() {
+        return HOLDERS.decrementAndGet(this) == 0;
     }
 
     /** The first element of this name, or null. */
@@ -116,7 +142,7 @@ public final class Payload {
 
     /** The first element; empty inside when nobody has asked for the whole yet. */
     private @Nullable Element first() {
-        List<Element> parsed = elements;
+        List<Element> parsed = cached();
         if (parsed != null) {
             return parsed.isEmpty() ? null : parsed.get(0);
         }

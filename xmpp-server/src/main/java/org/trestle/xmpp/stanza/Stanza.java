@@ -49,6 +49,11 @@ public sealed interface Stanza permits Message, Presence, Iq {
         return content().bytes();
     }
 
+    /** Returns an estimate of the heap that this stanza takes in a queue, in bytes. The value never changes. */
+    default int footprint() {
+        return Footprint.of(this);
+    }
+
     /** The elements directly in this stanza; parsed at the first call. */
     default List<Element> children() {
         return content().elements();

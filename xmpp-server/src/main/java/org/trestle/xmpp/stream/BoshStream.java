@@ -38,6 +38,7 @@ final class BoshStream implements Carrier {
     private boolean headerDue = true;
     private @Nullable String domain;
     private @Nullable ByteBuf unsaid;
+    private @Nullable BufferWatch bufferWatch;
     private String attributes = "";
     private boolean ending;
     /** The end has been said: who asks once more asks for a session that is not there. */
@@ -247,6 +248,7 @@ final class BoshStream implements Carrier {
 
         byte[] body = BoshText.body(attributes + (terms.acknowledged() ? window.acknowledgement() : ""), unsaid);
         unsaid = null;
+        reportUnsaid();
         attributes = "";
         answer(body);
     }
@@ -299,16 +301,38 @@ final class BoshStream implements Carrier {
     @Override
     public void say(String xml) {
         ByteBufUtil.writeUtf8(room(), xml);
+        reportUnsaid();
     }
 
     @Override
     public void send(Stanza stanza) {
         ByteBuf room = room();
         stanza.encodeAlone(room);
+        reportUnsaid();
         if (room.readableBytes() > limits.maxWaiting()) {
             entrance.counters().count(Event.SLOW_PEER_DROPPED);
             abort();
         }
+    }
+
+    @Override
+    public void watchBuffers(BufferWatch watch) {
+        if (bufferWatch != null) {
+            bufferWatch.heapOutput(0);
+        }
+        bufferWatch = watch;
+        reportUnsaid();
+    }
+
+    private void reportUnsaid() {
+        if (bufferWatch != null) {
+            bufferWatch.heapOutput(unsaid == null || over ? 0 : unsaid.capacity());
+        }
+    }
+
+    @Override
+    public void discard() {
+        abort();
     }
 
     /** Requests come anyway. */
@@ -347,6 +371,8 @@ final class BoshStream implements Carrier {
             return;
         }
         over = true;
+        unsaid = null;
+        reportUnsaid();
         cancel();
         window.end(BoshText.end("item-not-found"));
         inflow.over();

@@ -48,6 +48,7 @@ final class CarriedStream implements XmppStream {
 
     private Phase phase = Phase.NEGOTIATING;
     private @Nullable StreamListener listener;
+    private @Nullable BufferWatch buffers;
     private String id = StreamText.newId();
     private @Nullable Instant validUntil;
     private boolean byToken;
@@ -328,6 +329,22 @@ final class CarriedStream implements XmppStream {
         carrier.watch(watch);
     }
 
+    @Override
+    public void watchBuffers(BufferWatch watch) {
+        if (phase != Phase.CLOSED) {
+            buffers = watch;
+            early.watch(watch);
+            carrier.watchBuffers(watch);
+        }
+    }
+
+    /** A stream that has ended normally waits for its peer to read. Under memory pressure it does not. */
+    private void discardIfScarce() {
+        if (buffers != null && buffers.mustDiscard()) {
+            carrier.discard();
+        }
+    }
+
     private boolean write(Stanza stanza) {
         if (isOver()) {
             return false;
@@ -439,6 +456,7 @@ final class CarriedStream implements XmppStream {
             protocol.over();
         }
         carrier.abort();
+        discardIfScarce();
     }
 
     // How it ends.
@@ -451,7 +469,9 @@ final class CarriedStream implements XmppStream {
         if (!headerSaid) {
             begin(protocol.ownHeader(), null);
         }
+        early.clear();
         carrier.end(error);
+        discardIfScarce();
     }
 
     /** Its error ends the stream for both sides (RFC 6120 4.9.1.1): it is not answered with one of ours. */

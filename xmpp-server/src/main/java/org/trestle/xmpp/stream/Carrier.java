@@ -40,6 +40,9 @@ interface Carrier {
     /** See {@link XmppStream#watch}. */
     default void watch(WriteWatch watch) {}
 
+    /** See {@link XmppStream#watchBuffers}. Only called while the connection is open. */
+    void watchBuffers(BufferWatch watch);
+
     /** Something without a meaning, so that a connection that is gone is noticed. */
     void keepAlive();
 
@@ -57,6 +60,9 @@ interface Carrier {
 
     /** Closes the connection at once. */
     void abort();
+
+    /** Like {@link #abort}, and frees the unsent output before it returns. */
+    void discard();
 
     /** Whether the peer keeps up. When not, {@link CarriedStream#writableAgain} follows. */
     boolean writable();

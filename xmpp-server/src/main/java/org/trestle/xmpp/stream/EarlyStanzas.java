@@ -7,8 +7,6 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /** What is sent to a stream before its peer was told that it is bound or accepted. */
 final class EarlyStanzas {
-    /** What one costs beside its payload, in bytes. */
-    private static final int OVERHEAD = 256;
 
     /** As many may wait before their senders are slowed down. */
     private static final int FEW = 64;
@@ -16,16 +14,32 @@ final class EarlyStanzas {
     private final Queue<Stanza> waiting = new ArrayDeque<>(0);
     private final int most;
     private long bytes;
+    private @Nullable BufferWatch watch;
 
     /** {@code most}: bytes that may wait. */
     EarlyStanzas(int most) {
         this.most = most;
     }
 
-    /** False when that is too much. */
+    void watch(BufferWatch other) {
+        if (watch != null) {
+            watch.earlyStanzas(0);
+        }
+        watch = other;
+        resize(bytes);
+    }
+
+    private void resize(long now) {
+        bytes = now;
+        if (watch != null) {
+            watch.earlyStanzas(now);
+        }
+    }
+
+    /** Returns false when the limit is exceeded. */
     boolean add(Stanza stanza) {
         waiting.add(stanza);
-        bytes += stanza.payload().length + OVERHEAD;
+        resize(bytes + stanza.footprint());
         return bytes <= most;
     }
 
@@ -35,10 +49,15 @@ final class EarlyStanzas {
 
     @Nullable
     Stanza next() {
-        return waiting.poll();
+        Stanza oldest = waiting.poll();
+        if (oldest != null) {
+            resize(bytes - oldest.footprint());
+        }
+        return oldest;
     }
 
     void clear() {
         waiting.clear();
+        resize(0);
     }
 }

@@ -2,8 +2,10 @@ package org.trestle.xmpp.stream;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +22,19 @@ final class Output {
     /** For a short stanza; whoever is told much at a time gets a buffer that need not grow. */
     private static final int LEAST_BYTES = 1024;
 
+    /** A stanza of this size is flushed at once, so that sending it to many peers does not buffer it once for each of them. */
+    private static final int LARGE_BYTES = 64 * 1024;
+
     private final Supplier<ChannelHandlerContext> connection;
     private final boolean framed;
     private @Nullable ByteBuf gathered;
     private int expected = LEAST_BYTES;
     private boolean flushPlanned;
     private @Nullable WriteWatch watch;
+    private @Nullable BufferWatch buffers;
+
+    /** Whether the socket has left output behind. Small writes are then combined, since each would take a buffer of its own. */
+    private boolean blocked;
 
     /** How many there were so far. */
     private int stanzas;
@@ -49,6 +58,15 @@ final class Output {
         watch = other;
     }
 
+    /** Reports the pending output to {@code other} from now on, instead of to the previous watch. */
+    void watchBuffers(BufferWatch other) {
+        if (buffers != null) {
+            buffers.directOutput(0);
+        }
+        buffers = other;
+        report();
+    }
+
     /** Sends XML that stands for itself on this stream. */
     void xml(String xml) {
         ByteBuf room = room();
@@ -59,6 +77,7 @@ final class Output {
         } else {
             ByteBufUtil.writeUtf8(room, xml);
         }
+        writeIfFull(room);
         planFlush();
     }
 
@@ -72,12 +91,26 @@ final class Output {
         } else {
             stanza.encode(room);
         }
-        if (room.readableBytes() >= GATHERED_BYTES) {
-            gathered = null;
-            expect(room);
-            context().write(room, promise());
-        }
+        writeIfFull(room);
         planFlush();
+    }
+
+    private void writeIfFull(ByteBuf room) {
+        int bytes = room.readableBytes();
+        if (bytes < GATHERED_BYTES) {
+            return;
+        }
+        gathered = null;
+        expect(room);
+        if (blocked || bytes >= LARGE_BYTES) {
+            room.capacity(room.writerIndex()); // The channel counts the readable bytes, not the capacity.
+        }
+        context().write(room, promise());
+        // A write watch must not hear of a stanza before its sender has recorded it.
+        if (bytes >= LARGE_BYTES && watch == null && !blocked) {
+            context().flush();
+        }
+        report();
     }
 
     /** Bytes that the peer has not taken, beyond the low water mark; 0 while it keeps up. */
@@ -96,17 +129,65 @@ final class Output {
                         watched(context().newPromise()));
     }
 
-    /** Sends what was gathered, if anything. */
+    /** Sends the gathered output. While the socket is blocked, a partly filled buffer follows when the socket has drained. */
     void flushGathered() {
         flushPlanned = false;
+        if (!blocked) {
+            writeGathered();
+        }
+        context().flush();
+        if (buffers != null && !blocked && pending() > 0) {
+            blocked = true;
+            context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> drained(written.isSuccess()));
+        }
+        report();
+    }
 
+    /** Hands the gathered output to the channel, so that it precedes what the caller writes to the channel itself. */
+    void writeGathered() {
         ByteBuf out = gathered;
         gathered = null;
         if (out != null) {
             expect(out);
             context().write(out, promise());
         }
-        context().flush();
+    }
+
+    private void drained(boolean success) {
+        blocked = false;
+        if (success) {
+            planFlush();
+        }
+    }
+
+    /** Returns the bytes that the channel and its TLS handler hold. */
+    private long pending() {
+        ChannelOutboundBuffer outbound = context().channel().unsafe().outboundBuffer();
+        return outbound == null ? 0 : outbound.totalPendingWriteBytes();
+    }
+
+    private void report() {
+        BufferWatch known = buffers;
+        if (known != null) {
+            known.directOutput(pending() + (blocked && gathered != null ? gathered.capacity() : 0));
+        }
+    }
+
+    /** Closes the connection and frees its output at once. A close through the TLS handler would first wait for the peer to read. */
+    void discard() {
+        ChannelHandlerContext first = context().pipeline().firstContext();
+        if (first != null) {
+            first.close();
+        }
+        stopReporting();
+    }
+
+    private void stopReporting() {
+        BufferWatch known = buffers;
+        buffers = null;
+        if (known != null) {
+            known.directOutput(0);
+        }
     }
 
     /** Nobody wants a promise that nobody hears of: it would be an object for each write. */
@@ -129,6 +210,7 @@ final class Output {
 
     /** The connection is gone, and what was gathered with it. */
     void over() {
+        stopReporting();
         ByteBuf out = gathered;
         gathered = null;
         if (out != null) {

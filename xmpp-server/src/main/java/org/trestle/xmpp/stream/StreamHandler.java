@@ -181,11 +181,16 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     @Override
     public void say(String xml) {
         output.xml(xml);
+        dropIfNotReading();
     }
 
     @Override
     public void send(Stanza stanza) {
         output.stanza(stanza);
+        dropIfNotReading();
+    }
+
+    private void dropIfNotReading() {
         if (output.waiting() > limits.maxWaiting()) {
             counters.count(Event.SLOW_PEER_DROPPED);
             LOG.debug("peer does not read and is given up: peer={}", peer);
@@ -224,6 +229,16 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     @Override
     public void abort() {
         context().close();
+    }
+
+    @Override
+    public void discard() {
+        output.discard();
+    }
+
+    @Override
+    public void watchBuffers(BufferWatch watch) {
+        output.watchBuffers(watch);
     }
 
     @Override

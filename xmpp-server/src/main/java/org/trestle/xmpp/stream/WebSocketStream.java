@@ -156,11 +156,16 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     @Override
     public void say(String xml) {
         output.xml(xml);
+        dropIfNotReading();
     }
 
     @Override
     public void send(Stanza stanza) {
         output.stanza(stanza);
+        dropIfNotReading();
+    }
+
+    private void dropIfNotReading() {
         if (output.waiting() > limits.maxWaiting()) {
             entrance.counters().count(Event.SLOW_PEER_DROPPED);
             LOG.debug("peer does not read and is given up: peer={}", client.address());
@@ -202,7 +207,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
 
     @Override
     public void close() {
-        output.flushGathered();
+        output.writeGathered();
         context()
                 .writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
                 .addListener(ChannelFutureListener.CLOSE);
@@ -211,6 +216,16 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     @Override
     public void abort() {
         context().close();
+    }
+
+    @Override
+    public void discard() {
+        output.discard();
+    }
+
+    @Override
+    public void watchBuffers(BufferWatch watch) {
+        output.watchBuffers(watch);
     }
 
     // The rest.

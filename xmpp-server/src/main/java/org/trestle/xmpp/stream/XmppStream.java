@@ -45,6 +45,9 @@ public interface XmppStream {
     /** Tells {@code watch} from now on what is given to the socket; a stream without one of its own never does. */
     default void watch(WriteWatch watch) {}
 
+    /** Reports the memory that this stream holds to {@code watch} from now on, instead of to the previous watch. */
+    default void watchBuffers(BufferWatch watch) {}
+
     /** Whether the peer keeps up. When false, stop what feeds it until {@link StreamListener#writable()}. */
     boolean writable();
 

@@ -1,0 +1,54 @@
+package org.trestle.cluster.bus;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.buffer.ByteBuf;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+
+/** Charges the frames that all event loops keep for all other nodes to one budget of direct memory. Thread-safe. */
+final class FrameBudget {
+    /** The objects that describe a frame. They are on the heap, which many tiny frames would otherwise exhaust. */
+    private static final int OVERHEAD_BYTES = 256;
+
+    private final Budget budget;
+
+    FrameBudget(long limit, MeterRegistry registry) {
+        this.budget = new Budget(Resource.BUS_FRAMES, limit, registry);
+    }
+
+    /** Must be called with the same readable bytes as {@link #release}. */
+    void acquire(ByteBuf frame) {
+        budget.acquire(frame.readableBytes() + OVERHEAD_BYTES);
+    }
+
+    void release(ByteBuf frame) {
+        budget.release(frame.readableBytes() + OVERHEAD_BYTES);
+    }
+
+    boolean admits(int bytes, Priority priority) {
+        boolean admitted = budget.admits(bytes + OVERHEAD_BYTES, priority);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    /**
+     * Returns whether a queue may take another frame. A queue may hold no more than remains free, so the queues for a node that has
+     * failed cannot starve those for the other nodes.
+     */
+    boolean admits(int bytes, long queuedBytes, int queuedFrames) {
+        long queued = queuedBytes + (long) queuedFrames * OVERHEAD_BYTES;
+        boolean admitted = budget.admits(queued + bytes + OVERHEAD_BYTES, Priority.RESERVED);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    /** Returns whether frames that their receiver has acknowledged must be dropped to make room. */
+    boolean isScarce() {
+        return !budget.admits(0, Priority.UNAUTHENTICATED);
+    }
+}

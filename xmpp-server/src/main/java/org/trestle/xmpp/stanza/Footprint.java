@@ -1,0 +1,38 @@
+package org.trestle.xmpp.stanza;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.Jid;
+
+/** Estimates the heap that a stanza takes in a queue. The peer controls its attributes as well as its payload. */
+final class Footprint {
+    /** The stanza, its payload object, a short id, and the queue's entry. */
+    private static final int OVERHEAD_BYTES = 256;
+
+    private static final int SHORT_TEXT_CHARS = 40;
+
+    /** An address of up to this length is nearly always shared with its session or with the cache of parsed addresses. */
+    private static final int SHARED_JID_CHARS = 128;
+
+    /** An address keeps its parts, its bare and full texts and its encoded form, with up to two bytes per character. */
+    private static final int JID_BYTES_PER_CHAR = 6;
+
+    private Footprint() {}
+
+    static int of(Stanza stanza) {
+        return OVERHEAD_BYTES
+                + stanza.payload().length
+                + of(stanza.id())
+                + of(stanza.lang())
+                + of(stanza.to())
+                + of(stanza.from());
+    }
+
+    private static int of(@Nullable String text) {
+        return text == null || text.length() <= SHORT_TEXT_CHARS ? 0 : text.length() * Character.BYTES;
+    }
+
+    private static int of(@Nullable Jid address) {
+        int length = address == null ? 0 : address.toString().length();
+        return length <= SHARED_JID_CHARS ? 0 : length * JID_BYTES_PER_CHAR;
+    }
+}
