@@ -1,15 +1,13 @@
 package org.trestle.deploy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.net.InetAddress;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,30 +41,19 @@ final class RollingIT {
         Talk talk = closing.add(new Talk(cluster));
         for (NodeProcess node : cluster.nodes()) {
             sendsNewCallsToAnotherRelay(node);
-            sendsClientsOfTheSharedPortToThatOfAnother(node);
+            refusesClients(node);
             talk.restart(node);
         }
         talk.losesNothing("a rolling restart");
     }
 
-    private void sendsClientsOfTheSharedPortToThatOfAnother(NodeProcess node) throws Exception {
-        SSLContext anybody = SSLContext.getInstance("TLS");
-        anybody.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
-        // From an address of its own: who comes again from one that was sent away is only refused.
-        try (Socket socket = anybody.getSocketFactory()
-                .createSocket(node.address(), node.sharedPort(), InetAddress.getByName("127.0.0.99"), 0)) {
-            socket.setSoTimeout((int) Await.SOON.toMillis());
-            socket.getOutputStream()
-                    .write(
-                            ("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' version='1.0' to='"
-                                            + TestCluster.DOMAIN + "'></stream:stream>")
-                                    .getBytes(UTF_8));
-            String said = new String(socket.getInputStream().readAllBytes(), UTF_8);
-            assertTrue(
-                    cluster.nodes().stream()
-                            .anyMatch(other -> other != node
-                                    && said.contains(other.address() + ":" + other.sharedPort() + "</see-other-host>")),
-                    said);
+    private void refusesClients(NodeProcess node) throws Exception {
+        assertThrows(ConnectException.class, () -> new Socket(node.address(), node.clientPort()).close());
+        assertThrows(ConnectException.class, () -> new Socket(node.address(), node.componentPort()).close());
+        try (Socket shared = new Socket(node.address(), node.sharedPort())) {
+            shared.setSoTimeout((int) Await.SOON.toMillis());
+            shared.getOutputStream().write('<');
+            assertEquals(-1, shared.getInputStream().read(), "the shared port closes without a stream error");
         }
     }
 

@@ -192,7 +192,7 @@ final class Administration {
                 services.keys.keys(),
                 footing.metrics,
                 cluster::serving,
-                () -> !draining.contains(cluster.self()),
+                () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
                 () -> cluster.status().clustered(),
                 services.service,
                 options.xmpp().limits(),

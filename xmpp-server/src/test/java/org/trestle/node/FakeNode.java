@@ -160,7 +160,7 @@ final class FakeNode implements XmppControl, Membership {
     final FakeTurn turn = new FakeTurn(new TurnTables(tables, random), this);
     ClusterStatus status = Statuses.alone();
     private @Nullable String drainedTo;
-    private Remaining remaining = new Remaining(3, 2, null);
+    private Remaining remaining = new Remaining(3, 2, null, false);
 
     FakeNode(Path data) throws IOException {
         this.data = data;
@@ -480,7 +480,7 @@ final class FakeNode implements XmppControl, Membership {
 
     @Override
     public void leave(@Nullable Elsewhere elsewhere) {
-        remaining = elsewhere == null ? new Remaining(3, 2, null) : new Remaining(2, 1, "cb1.example.com");
+        remaining = elsewhere == null ? new Remaining(3, 2, null, false) : new Remaining(2, 1, "cb1.example.com", true);
     }
 
     @Override

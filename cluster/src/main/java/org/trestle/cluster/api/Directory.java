@@ -67,10 +67,10 @@ public interface Directory {
             String account, String resource, String session, byte[] attributes, @Nullable String instead);
 
     /**
-     * Takes a session over from the node that has it, or keeps it; empty when it has ended meanwhile. The others hear of it a
-     * moment later.
+     * Moves a session to this node. The result is empty if the session has ended or, from feature level 5 on, if it is no
+     * longer where {@code from} says. Other nodes learn of the move shortly afterwards.
      */
-    default CompletionStage<Optional<Binding>> move(String account, String resource, String session) {
+    default CompletionStage<Optional<Binding>> move(Binding from) {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 

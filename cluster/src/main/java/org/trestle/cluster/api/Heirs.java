@@ -44,4 +44,12 @@ public interface Heirs {
 
     /** Whether this node keeps what others tell it, in its present epoch: one that has not said so is nobody's heir. */
     CompletionStage<Void> willing(boolean now);
+
+    /**
+     * Whether this node can stop without leaving sessions unreplicated: every node that could have a standby other than
+     * this node has one, and has finished replicating to it.
+     */
+    default boolean isDispensable() {
+        return true;
+    }
 }

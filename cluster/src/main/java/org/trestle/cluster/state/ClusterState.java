@@ -98,6 +98,9 @@ public final class ClusterState implements StateMachine {
             return nodes.current(update.node(), update.epoch()) ? sessions.update(index, update) : deposed(index);
         } else if (command instanceof Command.Move move) {
             return nodes.current(move.node(), move.epoch()) ? sessions.move(index, move) : deposed(index);
+        } else if (command instanceof Command.MoveFrom from) {
+            Command.Move move = from.move();
+            return nodes.current(move.node(), move.epoch()) ? sessions.moveFrom(index, from) : deposed(index);
         } else if (command instanceof Command.Unbind unbind) {
             return sessions.unbind(index, unbind);
         } else if (command instanceof Command.Attach attach) {

@@ -29,6 +29,12 @@ sealed interface Command {
     /** The session goes on with this node, whichever had it. */
     record Move(NodeId node, long epoch, String account, String resource, String session) implements Command {}
 
+    /**
+     * A move that applies only if the session is still where the moving node saw it, so that only one of two concurrent
+     * moves succeeds. Requires feature level 5.
+     */
+    record MoveFrom(Move move, NodeId holder, boolean waiting) implements Command {}
+
     record Unbind(String account, String resource, String session) implements Command {}
 
     record Attach(NodeId node, long epoch, String domain, String connection) implements Command {}

@@ -29,6 +29,7 @@ final class CommandCodec {
     private static final int BIND_FREE = 10;
     private static final int WRITE_STAGED = 11;
     private static final int MOVE = 12;
+    private static final int MOVE_FROM = 13;
 
     private CommandCodec() {}
 
@@ -68,9 +69,12 @@ final class CommandCodec {
             attributes(out, update.attributes());
         } else if (command instanceof Command.Move move) {
             out.writeByte(MOVE);
-            Wire.node(out, move.node());
-            Wire.number(out, move.epoch());
-            session(out, move.account(), move.resource(), move.session());
+            move(move, out);
+        } else if (command instanceof Command.MoveFrom from) {
+            out.writeByte(MOVE_FROM);
+            move(from.move(), out);
+            Wire.node(out, from.holder());
+            out.writeBoolean(from.waiting());
         } else if (command instanceof Command.Unbind unbind) {
             out.writeByte(UNBIND);
             session(out, unbind.account(), unbind.resource(), unbind.session());
@@ -170,7 +174,8 @@ final class CommandCodec {
             case BIND_FREE -> new Command.BindFree(bind(in), session(in));
             case UPDATE ->
                 new Command.Update(Wire.node(in), epoch(in), name(in), name(in), session(in), attributes(in));
-            case MOVE -> new Command.Move(Wire.node(in), epoch(in), name(in), name(in), session(in));
+            case MOVE -> move(in);
+            case MOVE_FROM -> new Command.MoveFrom(move(in), Wire.node(in), in.readBoolean());
             case UNBIND -> new Command.Unbind(name(in), name(in), session(in));
             case ATTACH -> new Command.Attach(Wire.node(in), epoch(in), name(in), session(in));
             case DETACH -> new Command.Detach(name(in), session(in));
@@ -179,6 +184,16 @@ final class CommandCodec {
             case NODE_GONE -> new Command.NodeGone(Wire.node(in));
             default -> throw new MalformedException("command kind " + kind);
         };
+    }
+
+    private static void move(Command.Move move, DataOutput out) throws IOException {
+        Wire.node(out, move.node());
+        Wire.number(out, move.epoch());
+        session(out, move.account(), move.resource(), move.session());
+    }
+
+    private static Command.Move move(DataInput in) throws IOException {
+        return new Command.Move(Wire.node(in), epoch(in), name(in), name(in), session(in));
     }
 
     private static Command.Bind bind(DataInput in) throws IOException {

@@ -156,6 +156,14 @@ final class SessionView {
         return Reply.of(Status.APPLIED, index);
     }
 
+    Reply moveFrom(long index, Command.MoveFrom from) {
+        Command.Move move = from.move();
+        Binding now = owned(move.account(), move.resource(), move.session());
+        return now != null && now.node().equals(from.holder()) && now.waiting() == from.waiting()
+                ? move(index, move)
+                : Reply.of(Status.NOTHING, index);
+    }
+
     Reply unbind(long index, Command.Unbind unbind) {
         Binding owned = owned(unbind.account(), unbind.resource(), unbind.session());
         if (owned == null) {

@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
@@ -136,11 +137,16 @@ public final class StateDirectory implements Directory {
     }
 
     @Override
-    public CompletionStage<Optional<Binding>> move(String account, String resource, String session) {
+    public CompletionStage<Optional<Binding>> move(Binding from) {
         NodeId node = self.get();
-        long epoch = state.epochs().epoch(node);
+        String account = from.account();
+        String resource = from.resource();
+        Command.Move move = new Command.Move(node, state.epochs().epoch(node), account, resource, from.session());
         return submission
-                .submit(new Command.Move(node, epoch, account, resource, session))
+                .submit(
+                        state.level() >= Cluster.RESOURCE_LIMITS
+                                ? new Command.MoveFrom(move, from.node(), from.waiting())
+                                : move)
                 .thenCompose(reply -> switch (reply.status()) {
                     case APPLIED -> CompletableFuture.completedFuture(Optional.ofNullable(binding(account, resource)));
                     case NOTHING -> CompletableFuture.completedFuture(Optional.<Binding>empty());

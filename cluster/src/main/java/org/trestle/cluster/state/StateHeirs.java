@@ -146,6 +146,25 @@ public final class StateHeirs implements Heirs {
         return commit(change);
     }
 
+    @Override
+    public boolean isDispensable() {
+        NodeId own = self.get();
+        List<NodeId> candidates = state.members().stream()
+                .map(MemberRecord::id)
+                .filter(node -> !node.equals(own) && isWilling(node))
+                .toList();
+        if (state.level() < Levels.HEIRS || candidates.isEmpty()) {
+            return true;
+        }
+        return hasStandby(own, candidates)
+                && (candidates.size() == 1 || candidates.stream().allMatch(node -> hasStandby(node, candidates)));
+    }
+
+    private boolean hasStandby(NodeId node, List<NodeId> among) {
+        Heir standby = read(state.tables().table(StateBudget.TABLE).get(key(node)));
+        return standby != null && among.contains(standby.node()) && standby.equals(present(standby.node()));
+    }
+
     private static byte[] row(Heir heir) {
         return (heir.node() + " " + heir.epoch()).getBytes(StandardCharsets.US_ASCII);
     }

@@ -35,7 +35,8 @@ final class CommandCodecTest {
             new Command.NodeLost(A, 5),
             new Command.NodeGone(A),
             new Command.BindFree(new Command.Bind(A, 5, "alice@x", "phone", "s2", new byte[] {1}), "s1"),
-            new Command.WriteStaged("a", 300));
+            new Command.WriteStaged("a", 300),
+            new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), Machine.B, true));
 
     @Test
     void everyCommandComesBackAsItWas() throws IOException {

@@ -58,6 +58,29 @@ final class HeirsTest {
         return binding;
     }
 
+    private Status moveFrom(NodeId holder, boolean waiting, NodeId to) {
+        Command.Move move = new Command.Move(to, machine.state.epochs().epoch(to), "alice@x", "phone", "s1");
+        return machine.status(new Command.MoveFrom(move, holder, waiting));
+    }
+
+    @Test
+    void onlyTheFirstOfTwoConcurrentConditionalMovesApplies() {
+        machine.bind(A, "phone", "s1");
+        assertEquals(Status.APPLIED, moveFrom(A, false, C));
+        assertEquals(Status.NOTHING, moveFrom(A, false, B));
+        assertEquals(C, phone().node());
+    }
+
+    @Test
+    void aConditionalMoveDoesNotTakeASessionThatTheStandbyIsRestoring() {
+        machine.bind(A, "phone", "s1");
+        inherits(B, A);
+        lost(A);
+        assertEquals(Status.APPLIED, moveFrom(B, true, B));
+        assertEquals(Status.NOTHING, moveFrom(B, true, C));
+        assertEquals(B, phone().node());
+    }
+
     @Test
     void sessionsWaitWithTheHeirAndMove() {
         machine.bind(A, "phone", "s1");

@@ -67,7 +67,7 @@ public final class DrainCommands implements Capability {
             }
             return undrain();
         }
-        drain.begin(request.has(FORCE));
+        drain.begin(request.has(FORCE), most);
         return request.has(WAIT) ? empty(request, most) : drain.report();
     }
 

@@ -39,6 +39,9 @@ public final class NodeDrain {
     /** How long it takes at most until all know that a node has come back. */
     private static final Duration SOON = Duration.ofSeconds(3);
 
+    /** How long {@code --wait} waits for other nodes to rejoin before it refuses to drain. */
+    private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(15);
+
     private final Parts parts;
     private final DrainingNodes draining;
     private final Others others;
@@ -91,11 +94,17 @@ public final class NodeDrain {
         return null;
     }
 
-    void begin(boolean force) throws ConsoleException {
+    /** @param wait how long the operator is prepared to wait for the drain */
+    void begin(boolean force, Duration wait) throws ConsoleException {
         Cluster cluster = parts.cluster();
-        if (!on && !force && !busy(cluster.status()).isEmpty() && obstacle(cluster.status()) != null) {
-            // A node that has just come back says so in a moment.
-            Await.done(until(() -> obstacle(cluster.status()) == null, SOON), SOON.multipliedBy(2));
+        ClusterStatus status = cluster.status();
+        if (!on && !force && status.voters() > 1 && obstacle(status) != null) {
+            // In a rolling restart, the previous node may be running without having rejoined yet.
+            Duration timeout = wait.compareTo(REJOIN_TIMEOUT) < 0 ? wait : REJOIN_TIMEOUT;
+            if (!busy(status).isEmpty() && timeout.compareTo(SOON) < 0) {
+                timeout = SOON;
+            }
+            Await.done(until(() -> obstacle(cluster.status()) == null, timeout), timeout.plus(SOON));
         }
         String against = on ? null : obstacle(cluster.status());
         if (against != null && !force) {
@@ -170,7 +179,7 @@ public final class NodeDrain {
     }
 
     private void until(BooleanSupplier wanted, long end, CompletableFuture<Void> done) {
-        if (wanted.getAsBoolean() || parts.timers().nanos() - end > 0) {
+        if (wanted.getAsBoolean() || parts.timers().nanos() - end >= 0) {
             done.complete(null);
         } else {
             parts.timers().after(PAUSE, () -> until(wanted, end, done));

@@ -33,6 +33,7 @@ record NodeReport(
             .with("sessions", Schema.NUMBER, report -> report.streams().sessions())
             .with("callBridges", Schema.NUMBER, report -> report.streams().components())
             .optional("moving", Schema.TEXT, report -> report.streams().moving())
+            .with("replicating", Schema.FLAG, report -> report.streams().replicating())
             .with("allocations", Schema.NUMBER, report -> report.calls().size())
             .with(
                     "allocationMinutes",
@@ -42,13 +43,18 @@ record NodeReport(
             .said(NodeReport::text);
 
     boolean isEmpty() {
-        return streams.sessions() == 0 && streams.components() == 0 && streams.moving() == null && calls.isEmpty();
+        return streams.sessions() == 0
+                && streams.components() == 0
+                && streams.moving() == null
+                && !streams.replicating()
+                && calls.isEmpty();
     }
 
     /** What is left, in a few words. */
     String left() {
         return "sessions of people: " + streams.sessions() + ", connections of call bridges: " + streams.components()
-                + ", relayed calls: " + calls.size();
+                + ", relayed calls: " + calls.size()
+                + (streams.replicating() ? "; other nodes are still replicating sessions" : "");
     }
 
     private String text() {
@@ -62,6 +68,9 @@ record NodeReport(
                 .append('\n');
         if (streams.moving() != null) {
             text.append("On its way to another node: ").append(streams.moving()).append('\n');
+        }
+        if (streams.replicating()) {
+            text.append("Other nodes are still replicating sessions\n");
         }
         text.append("Relayed calls: ").append(calls.size());
         if (!calls.isEmpty()) {

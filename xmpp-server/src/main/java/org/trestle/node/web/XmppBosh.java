@@ -48,7 +48,7 @@ public record XmppBosh(Supplier<@Nullable WebStreams> streams, int unauthenticat
                     "Clients of XMPP post their requests here (XEP-0124).\n"));
         }
         WebStreams now = streams.get();
-        return now == null
+        return now == null || now.refuses(request.content())
                 ? HttpRoute.now(HttpAnswer.refusal(
                         HttpResponseStatus.SERVICE_UNAVAILABLE, "this node takes nobody now; try another one"))
                 : now.bosh(request.content(), XmppWebSocket.client(request), request.gone())

@@ -97,10 +97,15 @@ public final class XmppService {
         stop(false);
     }
 
-    /** {@code withNode}: the node itself stops. */
+    /** Hands resumable sessions over to other nodes, then stops. {@code withNode}: the node itself stops. */
     void stop(boolean withNode) throws ConsoleException {
         XmppServer running = part;
         if (running != null) {
+            try {
+                Await.done(running.handOver(), XmppServer.HANDOVER.plus(PATIENCE));
+            } catch (ConsoleException stalled) {
+                log.warn("XMPP stops before its sessions were handed over: {}", stalled.getMessage());
+            }
             part = null;
             elsewhere = null;
             await(withNode ? running.closeWithNode() : running.close());
@@ -116,6 +121,7 @@ public final class XmppService {
         }
         elsewhere = host;
         running.sendElsewhere(host);
+        awaitPorts();
     }
 
     /** Sends everybody to other nodes until this is called with null, also when XMPP is started meanwhile. */
@@ -127,18 +133,29 @@ public final class XmppService {
         }
     }
 
+    /** Waits until the ports are open or closed as the node's state requires. */
+    void awaitPorts() throws ConsoleException {
+        XmppServer running = part;
+        if (running != null) {
+            await(running.updatePorts());
+        }
+    }
+
+    /** Whether XMPP runs but refuses new clients. */
+    public boolean refusesClients() {
+        XmppServer running = part;
+        return running != null && !running.isReady();
+    }
+
     Remaining remaining() {
         XmppServer running = part;
         return running == null ? Remaining.NOTHING : running.remaining();
     }
 
-    /** Serves a client that has come to a shared port, on its loop; false when XMPP does not run. */
+    /** Serves a client that has come to a shared port, on its loop; false if XMPP does not run or refuses clients. */
     public boolean adopt(Channel channel, InetSocketAddress peer) {
         XmppServer running = part;
-        if (running != null) {
-            running.adopt(channel, peer);
-        }
-        return running != null;
+        return running != null && running.adopt(channel, peer);
     }
 
     /** For clients that come by HTTP; null when XMPP does not run. */

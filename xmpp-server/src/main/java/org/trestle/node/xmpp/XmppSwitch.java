@@ -22,6 +22,7 @@ public final class XmppSwitch implements XmppControl {
 
     private final Parts parts;
     private @Nullable Subscription shared;
+    private @Nullable Subscription serving;
 
     /** What it works with. */
     public record Parts(
@@ -42,6 +43,16 @@ public final class XmppSwitch implements XmppControl {
             parts.service().start(state());
         }
         shared = parts.settings().watch(() -> parts.changes().later(this::reloadKeys));
+        // The READY line is queued behind this, so the ports are open when it appears.
+        serving = parts.cluster().onServing(serves -> parts.changes().later(this::awaitPorts));
+    }
+
+    private void awaitPorts() {
+        try {
+            parts.service().awaitPorts();
+        } catch (ConsoleException failed) {
+            log.debug("a port stays closed; the server retries and raises an alarm: {}", failed.getMessage());
+        }
     }
 
     private void reloadKeys() {
@@ -130,7 +141,10 @@ public final class XmppSwitch implements XmppControl {
 
     @Override
     public void leave(@Nullable Elsewhere elsewhere) throws ConsoleException {
-        parts.changes().inTurn(() -> parts.service().leave(elsewhere));
+        parts.changes().inTurn(() -> {
+            parts.service().leave(elsewhere);
+            awaitPorts();
+        });
     }
 
     @Override
@@ -157,6 +171,9 @@ public final class XmppSwitch implements XmppControl {
     public void close() throws ConsoleException {
         if (shared != null) {
             shared.close();
+        }
+        if (serving != null) {
+            serving.close();
         }
         parts.service().stop(true);
     }

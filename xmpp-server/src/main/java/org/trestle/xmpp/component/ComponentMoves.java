@@ -107,8 +107,6 @@ public final class ComponentMoves {
         CompletionStage<Void> known = cluster.directory()
                 .detach(domain, connection.id())
                 .thenCompose(done -> cluster.tables().everywhere());
-        known.whenComplete((done, failed) -> timers.after(
-                UNDER_WAY,
-                () -> connection.leave(referrals.leave(connection.stream().peer(), 0))));
+        known.whenComplete((done, failed) -> timers.after(UNDER_WAY, () -> connection.leave(referrals.next(0))));
     }
 }

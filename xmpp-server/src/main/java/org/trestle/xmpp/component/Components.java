@@ -1,6 +1,5 @@
 package org.trestle.xmpp.component;
 
-import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.TreeSet;
@@ -24,7 +23,6 @@ import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.stream.ComponentHost;
 import org.trestle.xmpp.stream.ComponentVerdict;
 import org.trestle.xmpp.stream.LoginWatch;
-import org.trestle.xmpp.stream.Referrals;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
@@ -48,7 +46,6 @@ public final class Components implements ComponentHost, AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean open = true;
-    private volatile @Nullable Referrals referrals;
 
     public Components(
             Cluster cluster,
@@ -82,17 +79,6 @@ public final class Components implements ComponentHost, AutoCloseable {
     @Override
     public boolean accepting() {
         return open && cluster.serving();
-    }
-
-    @Override
-    public @Nullable StreamError refusal(InetSocketAddress peer) {
-        Referrals known = referrals;
-        return known == null ? null : known.refuse(peer, 0);
-    }
-
-    /** Takes no new connections, and says where to go; null takes them again. */
-    public void refer(@Nullable Referrals others) {
-        referrals = others;
     }
 
     @Override

@@ -49,6 +49,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     private final List<Subscription> subscriptions;
     private volatile @Nullable Heir heir;
     private volatile boolean closed;
+    private volatile boolean retired;
 
     /** {@code limits}: of what waits for a client. */
     public HeirLink(
@@ -121,9 +122,17 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
+    /** Makes the other nodes choose a standby other than this node, or makes it eligible again. Called by one thread at a time. */
+    public void retire(boolean on) {
+        if (retired != on) {
+            retired = on;
+            offer();
+        }
+    }
+
     private void offer() {
         if (!closed && cluster.serving()) {
-            cluster.heirs().willing(true).whenComplete((done, failed) -> {
+            cluster.heirs().willing(!retired).whenComplete((done, failed) -> {
                 if (failed != null) {
                     timers.after(AGAIN, this::offer);
                 }

@@ -3,13 +3,15 @@ package org.trestle.xmpp.server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node has of streams.
+ * What still depends on this node.
  *
- * @param sessions of people, with those that wait for a connection
- * @param components their connections
- * @param moving the component that has been asked to go, and is not on another node yet; null when there is none
+ * @param sessions client sessions, including detached ones
+ * @param components component connections
+ * @param moving the component that was redirected and has not reached another node yet, or null
+ * @param replicating whether other nodes are still restoring sessions of this draining node, or replicating their own to a
+ *     new standby
  */
 public record Remaining(
-        int sessions, int components, @Nullable String moving) {
-    public static final Remaining NOTHING = new Remaining(0, 0, null);
+        int sessions, int components, @Nullable String moving, boolean replicating) {
+    public static final Remaining NOTHING = new Remaining(0, 0, null, false);
 }

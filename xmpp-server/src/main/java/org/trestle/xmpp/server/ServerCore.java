@@ -1,6 +1,7 @@
 package org.trestle.xmpp.server;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -34,6 +35,7 @@ import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.PendingUnbinds;
 import org.trestle.xmpp.session.SessionContext;
+import org.trestle.xmpp.session.SessionHandover;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.session.SessionMeters;
 import org.trestle.xmpp.session.Sessions;
@@ -111,14 +113,19 @@ final class ServerCore {
     private final HeirLink heir;
     private final Sessions sessions;
     private final Components components;
+    private final Evacuation evacuation;
     private final OwnRequests requests;
     private final Supplier<List<String>> connected;
     private final Subscription serving;
     private volatile boolean open = true;
-    private volatile @Nullable Evacuation evacuation;
     private volatile Timers.@Nullable Timer ticking;
 
     ServerCore(Parts parts) {
+        this(parts, parts.cluster().bus()::loop);
+    }
+
+    /** @param loops chooses the event loop of a session that arrives without a connection */
+    ServerCore(Parts parts, Supplier<? extends EventExecutor> loops) {
         cluster = parts.cluster();
         timers = parts.timers();
         directory = cluster.directory();
@@ -167,6 +174,8 @@ final class ServerCore {
                 priorities);
         sessions = new Sessions(cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features);
         components = new Components(cluster, names, endpoints, unbinds, context);
+        evacuation = new Evacuation(
+                cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), heir);
         domains.onGone(this::gone);
         serving = cluster.onServing(this::serving);
         tick();
@@ -259,25 +268,12 @@ final class ServerCore {
                 .map(endpoint -> Online.of(endpoint, directory));
     }
 
-    /** Sends all streams to other nodes, a few at a time, and who comes, too; null takes them again. Not called twice at once. */
-    void leave(@Nullable Elsewhere elsewhere) {
-        Evacuation before = evacuation;
-        if (before != null) {
-            before.close();
-        }
-        Evacuation fresh =
-                elsewhere == null ? null : new Evacuation(cluster, timers, endpoints, sessions, components, elsewhere);
-        evacuation = fresh;
-        if (fresh != null) {
-            fresh.begin();
-        }
+    Evacuation evacuation() {
+        return evacuation;
     }
 
-    /** Streams that are left, and components that are on their way to another node. */
     Remaining remaining() {
-        Evacuation now = evacuation;
-        String moving = now == null ? null : now.moving();
-        return new Remaining(sessions.size(), components.size(), moving);
+        return evacuation.remaining(components.size());
     }
 
     /**
@@ -287,10 +283,7 @@ final class ServerCore {
      */
     void close(String text, boolean withNode) {
         open = false;
-        Evacuation leaving = evacuation;
-        if (leaving != null) {
-            leaving.close();
-        }
+        evacuation.close();
         Timers.Timer timer = ticking;
         if (timer != null) {
             timer.cancel();

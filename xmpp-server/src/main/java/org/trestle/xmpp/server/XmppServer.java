@@ -24,6 +24,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -38,12 +39,14 @@ import org.trestle.xmpp.stream.WebStreams;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The XMPP server of a node. While the node has no cluster it keeps its ports but no streams: clients and components are
- * told to go elsewhere, and are welcome again when there is a cluster.
+ * The XMPP server of a node. It refuses connections while the node is fenced or draining; see {@link ConnectionGate}.
  */
 public final class XmppServer {
     /** How long {@link #close} waits for peers to end their streams and for the cluster to take back their addresses. */
     public static final Duration CLOSING = Duration.ofSeconds(5);
+
+    /** The longest that {@link #handOver} takes. */
+    public static final Duration HANDOVER = Evacuation.SHUTDOWN_TIMEOUT;
 
     private static final Logger LOG = LoggerFactory.getLogger(XmppServer.class);
     private static final String STOPPING = "this node is being stopped; connect to another node";
@@ -60,6 +63,7 @@ public final class XmppServer {
     // Those that read this server: it takes them along when it closes, so that the next one has its own.
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
+    private final ConnectionGate gate;
     private final Subscription serving;
 
     private XmppServer(ServerCore.Parts parts, XmppSettings settings, EventLoopGroup loops) {
@@ -67,7 +71,7 @@ public final class XmppServer {
         this.timers = parts.timers();
         this.registry = parts.registry();
         this.streams = new StreamMeters(registry);
-        this.core = new ServerCore(parts);
+        this.core = new ServerCore(parts, loops::next);
         this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.sessions());
         this.web = new WebStreams(loops, settings.client(), core.sessions());
         streams.add("client", "shared", adopted.entrance());
@@ -78,6 +82,13 @@ public final class XmppServer {
                 .register(registry));
         meters.add(Gauge.builder("xmpp.components", core.components(), Components::size)
                 .register(registry));
+        this.gate = new ConnectionGate(
+                cluster,
+                core.evacuation(),
+                new ConnectionGate.Listeners(clients, components, web),
+                timers,
+                new TaskMonitor("xmpp-ports", registry));
+        core.evacuation().onAcceptingChanged(gate::update);
         this.serving = cluster.onServing(this::serving);
     }
 
@@ -113,13 +124,18 @@ public final class XmppServer {
                 settings,
                 loops);
         CompletableFuture<XmppServer> opened = new CompletableFuture<>();
-        server.listen(settings, loops).whenComplete((done, failed) -> {
-            if (failed == null) {
-                opened.complete(server);
-            } else {
-                server.close().whenComplete((closed, ignored) -> opened.completeExceptionally(Failures.cause(failed)));
-            }
-        });
+        // The ports are bound even if they close again at once, so that a conflict stops the start.
+        server.listen(settings, loops)
+                .thenCompose(bound -> server.gate.update())
+                .whenComplete((done, failed) -> {
+                    if (failed == null) {
+                        opened.complete(server);
+                    } else {
+                        server.close()
+                                .whenComplete(
+                                        (closed, ignored) -> opened.completeExceptionally(Failures.cause(failed)));
+                    }
+                });
         return opened;
     }
 
@@ -157,6 +173,14 @@ public final class XmppServer {
         return all;
     }
 
+    /** Opens or closes a port; a failure is worded for the operator. */
+    static CompletableFuture<Void> accept(StreamServer port, String whom, boolean on) {
+        return port.accept(on)
+                .handle(inWords(port.address(), whom))
+                .thenCompose(it -> it)
+                .toCompletableFuture();
+    }
+
     private static BiFunction<Void, Throwable, CompletionStage<Void>> inWords(InetSocketAddress address, String whom) {
         return (done, failed) -> failed == null
                 ? CompletableFuture.completedFuture(null)
@@ -179,6 +203,7 @@ public final class XmppServer {
     }
 
     private void serving(boolean now) {
+        gate.update();
         if (!now) {
             closeStreams(StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, ServerCore.NO_CLUSTER));
         }
@@ -189,9 +214,24 @@ public final class XmppServer {
      * {@link StreamServer#adopt}. Call this on the connection's loop, which is one of this server's.
      *
      * @param peer the address that counts as the client's
+     * @return false if this node accepts no clients; the caller then closes the connection
      */
-    public void adopt(Channel channel, InetSocketAddress peer) {
-        adopted.adopt(channel, peer);
+    public boolean adopt(Channel channel, InetSocketAddress peer) {
+        boolean accepted = gate.acceptsClients();
+        if (accepted) {
+            adopted.adopt(channel, peer);
+        }
+        return accepted;
+    }
+
+    /** Whether new clients can connect. */
+    public boolean isReady() {
+        return gate.isReady();
+    }
+
+    /** Completes when the ports are open or closed as the node's state requires; fails if one cannot be opened. */
+    public CompletionStage<Void> updatePorts() {
+        return gate.update();
     }
 
     /** For clients that come by HTTP. */
@@ -207,21 +247,23 @@ public final class XmppServer {
     }
 
     /**
-     * Asks all clients to go to another host (RFC 6120 4.9.3.19), and those that come; components stay, they are connected to
-     * several nodes.
+     * Drains the clients and keeps the components. Clients that cannot resume on another node are redirected (RFC 6120
+     * 4.9.3.19).
      *
-     * @param host a name or an address, with its port behind a colon when that is not 5222; null takes clients again
+     * @param host a name or an address, with its port if that is not 5222; null cancels the drain
      */
     public void sendElsewhere(@Nullable String host) {
-        core.sessions().sendElsewhere(host);
+        core.evacuation().drainClients(host);
     }
 
-    /**
-     * Sends people and components to other nodes, a few at a time, until this is called with null or the server closes. Those who
-     * come are told where to go.
-     */
+    /** Drains clients and components to other nodes, a few at a time; null cancels the drain. */
     public void leave(@Nullable Elsewhere elsewhere) {
-        core.leave(elsewhere);
+        core.evacuation().drainNode(elsewhere);
+    }
+
+    /** Refuses new connections and moves the resumable sessions to other nodes, in preparation for closing. Never fails. */
+    public CompletionStage<Void> handOver() {
+        return core.evacuation().handOverForShutdown();
     }
 
     /** What is left of streams. Any thread. */

@@ -45,6 +45,8 @@ public final class ClientSession extends Endpoint {
     private boolean bound;
     private boolean greeted;
     private boolean givenAway;
+    private boolean offered;
+    private volatile boolean arriving;
     private boolean doubtful;
     private boolean returned;
     private long returnedAt;
@@ -332,7 +334,7 @@ public final class ClientSession extends Endpoint {
     /** The session goes on elsewhere: it ends here without a word to anybody. On the loop. */
     public void giveAway() {
         givenAway = true;
-        if (resumption.isAway()) {
+        if (resumption.isAway() || offered) {
             stream().drop();
         } else {
             stream()
@@ -353,7 +355,13 @@ public final class ClientSession extends Endpoint {
         });
     }
 
+    /** Whether the session has moved to this node, and its state has not been restored yet. Thread-safe. */
+    public boolean isArriving() {
+        return arriving;
+    }
+
     void awaitCopy() {
+        arriving = true;
         resumption.awaitCopy();
     }
 
@@ -372,6 +380,7 @@ public final class ClientSession extends Endpoint {
         bound = true;
         own.restore(state, binding);
         resumption.restore(copy, state, acknowledged);
+        arriving = false;
         context().switchboard().present(this, copy.present());
         context().rules().returned(this);
     }
@@ -409,6 +418,12 @@ public final class ClientSession extends Endpoint {
 
     /** Goes on with another stream; {@code acknowledged}: how many stanzas the client has. On the loop of both. */
     ResumeResult resume(XmppStream other, int acknowledged) {
+        if (givenAway) {
+            return new ResumeResult.NotNow();
+        }
+        if (stream() instanceof NoStream) {
+            returnedAt = context().nanos(); // The client resends now, however long ago the session moved here.
+        }
         return resumption.resume(other, acknowledged);
     }
 
@@ -431,17 +446,39 @@ public final class ClientSession extends Endpoint {
         return resumption.isEnabled() ? resumption.has(count) : hasSpokenSince(moment);
     }
 
+    /** Closes the connection of a resumable session without ending the stream, so that the client resumes. Thread-safe. */
+    public void detach() {
+        onLoop(() -> {
+            if (!isClosed()) {
+                queue(null);
+                cut();
+            }
+        });
+    }
+
+    /** Whether every stanza that the client sent has reached its receivers, and the standby knows that. On the loop. */
+    boolean isSettled() {
+        return resumption.taken().isSettled();
+    }
+
+    /** Another node is asked to adopt this session. If the client resumes here first, it must not get a conflict. On the loop. */
+    void offered() {
+        offered = true;
+    }
+
     /**
-     * Asks the client to go on with another node as soon as it has acknowledged what it was sent. Called again and again until
-     * the session is over; {@code last}: it has had time enough, and what it has not acknowledged goes the way of {@link #gone}.
+     * Ends a session that no other node can continue, as soon as the client has acknowledged what it was sent. Called repeatedly until
+     * the session is over.
+     *
+     * @param last whether to stop waiting; unacknowledged stanzas are then rerouted by {@link #gone}
      */
     public void leave(Supplier<StreamError> elsewhere, boolean last) {
         onLoop(() -> {
-            if (isClosed() || isParting()) {
+            if (isClosed() || isParting() || (isResumable() && sessions.elsewhere() == null)) {
                 return;
             }
             if (resumption.isAway()) {
-                end(null); // nobody is let in to resume it
+                end(null);
                 return;
             }
             queue(null);

@@ -106,19 +106,36 @@ final class Returning implements Directory.Listener {
     }
 
     /**
-     * The client of a session has come to this node, or, without {@code acknowledged}, nobody has for a while.
+     * Resumes a session of another node for a client that has connected to this one.
      *
-     * @param acknowledged how many stanzas the client has
+     * @param acknowledged how many stanzas the client has received
      */
-    CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, @Nullable Integer acknowledged) {
-        return take(
-                stream,
-                known,
-                acknowledged,
-                () -> isLeft(known, timers.nanos() + PATIENCE.toNanos())
-                        .thenCompose(left -> left
-                                ? cluster.directory().move(known.account(), known.resource(), known.session())
-                                : CompletableFuture.completedFuture(Optional.empty())));
+    CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, int acknowledged) {
+        return take(stream, known, acknowledged, () -> claim(known, timers.nanos() + PATIENCE.toNanos()));
+    }
+
+    /** Moves the session here, and retries from its new location if another node moved it first. */
+    private CompletionStage<Optional<Binding>> claim(Binding known, long end) {
+        return locate(known, end)
+                .thenCompose(from -> from.isEmpty()
+                        ? CompletableFuture.completedFuture(from)
+                        : cluster.directory()
+                                .move(from.get())
+                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(known)
+                                        ? soon(() -> claim(known, end))
+                                        : CompletableFuture.completedFuture(moved)));
+    }
+
+    private boolean isAtAnotherNode(Binding known) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        return now != null
+                && now.session().equals(known.session())
+                && (now.waiting() || !now.node().equals(cluster.self()));
+    }
+
+    /** Takes over a session without its client, if it is still where {@code from} says. It stays detached here. */
+    CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
+        return take(new NoStream(loop), from, null, () -> cluster.directory().move(from));
     }
 
     private CompletionStage<ResumeResult> take(
@@ -173,21 +190,24 @@ final class Returning implements Directory.Listener {
         return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, null);
     }
 
-    /** Whether the session can be taken: its node was lost, or is there and will hand it over. Until one of both is known it waits. */
-    private CompletionStage<Boolean> isLeft(Binding known, long end) {
-        CompletableFuture<Boolean> left = new CompletableFuture<>();
+    /**
+     * Waits until the session can be taken, because its node was lost or has confirmed that it can hand it over. The result
+     * is its location at that moment, or empty if it has ended or the time is up.
+     */
+    private CompletionStage<Optional<Binding>> locate(Binding known, long end) {
+        CompletableFuture<Optional<Binding>> left = new CompletableFuture<>();
         lookWhetherLost(known, end, left);
         askItsNode(known, left);
         return left;
     }
 
     /** One that does not have it may be about to get it, or have left it to its heir a moment ago, which the directory will tell. */
-    private void askItsNode(Binding known, CompletableFuture<Boolean> left) {
+    private void askItsNode(Binding known, CompletableFuture<Optional<Binding>> left) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         if (now != null && !left.isDone()) {
             copies.has(now.node(), known.session()).whenComplete((has, failed) -> {
                 if (Boolean.TRUE.equals(has)) {
-                    left.complete(true);
+                    left.complete(Optional.of(now));
                 } else {
                     timers.after(ASK, () -> askItsNode(known, left));
                 }
@@ -195,12 +215,12 @@ final class Returning implements Directory.Listener {
         }
     }
 
-    private void lookWhetherLost(Binding known, long end, CompletableFuture<Boolean> left) {
+    private void lookWhetherLost(Binding known, long end, CompletableFuture<Optional<Binding>> left) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         if (now == null || !now.session().equals(known.session()) || timers.nanos() - end >= 0) {
-            left.complete(false);
+            left.complete(Optional.empty());
         } else if (now.waiting()) {
-            left.complete(true);
+            left.complete(Optional.of(now));
         } else if (!left.isDone()) {
             timers.after(LOOK, () -> lookWhetherLost(known, end, left));
         }
@@ -210,7 +230,9 @@ final class Returning implements Directory.Listener {
     @Override
     public void waits(Binding before, Binding after) {
         if (before.node().equals(cluster.self()) && endpoints.get(before.session()) instanceof ClientSession session) {
-            session.onLoop(session::giveAway); // this node was taken for lost
+            // This node was declared lost. A stream error would make the client forget its resumption ID.
+            session.cut();
+            session.onLoop(session::giveAway);
         }
         if (!after.node().equals(cluster.self())) {
             return;
@@ -254,7 +276,7 @@ final class Returning implements Directory.Listener {
         timers.after(SOON, () -> {
             Binding now = waiting(known);
             if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
-                resume(new NoStream(loop), now, null);
+                adopt(now, loop);
             }
         });
     }

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.session;
 
+import io.netty.channel.EventLoop;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,6 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.LoginWatch;
-import org.trestle.xmpp.stream.Referrals;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamHost;
@@ -60,7 +59,6 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean open = true;
     private volatile @Nullable String elsewhere;
-    private volatile @Nullable Referrals referrals;
 
     public Sessions(
             Cluster cluster,
@@ -121,26 +119,17 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     /**
-     * Sends all clients to another host (RFC 6120 4.9.3.19), those that are here and those that come.
+     * Redirects new streams to another host (RFC 6120 4.9.3.19).
      *
-     * @param host a name or an address, with its port behind a colon when that is not the usual one; null takes clients again
+     * @param host a name or an address, with an optional port; null accepts streams again
      */
     public void sendElsewhere(@Nullable String host) {
         elsewhere = host;
-        if (host != null) {
-            end(StreamError.seeOtherHost(host, "this node is being taken out of use"));
-        }
     }
 
-    @Override
-    public @Nullable StreamError turnedAway(InetSocketAddress peer, int port) {
-        Referrals known = referrals;
-        return known == null ? StreamHost.super.turnedAway(peer, port) : known.refuse(peer, port);
-    }
-
-    /** Takes nobody new, and says where to go; null takes clients again. */
-    public void refer(@Nullable Referrals others) {
-        referrals = others;
+    /** Takes over a detached session of another node. Completes with whether the session is here. */
+    CompletionStage<Boolean> adopt(Binding from, EventLoop loop) {
+        return returning.adopt(from, loop).thenApply(ResumeResult.Resumed.class::isInstance);
     }
 
     @Override
@@ -320,11 +309,14 @@ public final class Sessions implements StreamHost, AutoCloseable {
         returning.serves();
     }
 
-    /** This node can do nothing for its sessions any more: those that can go on elsewhere lose their connection, the others end. */
+    /**
+     * This node is fenced or stopping. Resumable sessions lose only their connection, and the others end. A node that stops
+     * without a standby ends resumable sessions too, so that their unacknowledged messages are stored.
+     */
     public void letGo(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession session) {
-                if (session.isResumable() && context.copies().isOn()) {
+                if (session.isResumable() && (open || context.copies().isOn())) {
                     session.cut();
                 } else {
                     session.close(error);

@@ -79,6 +79,11 @@ final class Taken {
         return had;
     }
 
+    /** Whether all stanzas received so far count as handled on any node that continues the session. */
+    boolean isSettled() {
+        return safe == all - uncounted;
+    }
+
     /** {@code answer} gets the count of now, or a later one, when it is safe. */
     void whenSafe(IntConsumer answer) {
         if (requests.isEmpty()) {

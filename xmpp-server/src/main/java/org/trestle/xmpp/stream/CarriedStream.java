@@ -75,6 +75,9 @@ final class CarriedStream implements XmppStream {
 
     /** The peer said this. */
     void take(Token token) {
+        if (phase == Phase.CLOSED) {
+            return; // The stream was dropped while more input was buffered.
+        }
         if (phase == Phase.CLOSING || phase == Phase.PARTING) {
             afterwards(token);
         } else if (token instanceof Token.Child child) {
@@ -412,6 +415,15 @@ final class CarriedStream implements XmppStream {
             LOG.debug("stream error sent: peer={} error={}", peer(), error);
         }
         end(error);
+    }
+
+    /** Ends the stream because this node is fenced or stopping. See {@link Protocol#mayResume}. */
+    void shutDown(StreamError error) {
+        if (!isOver() && protocol.mayResume()) {
+            carrier.abort();
+        } else {
+            close(error);
+        }
     }
 
     @Override

@@ -55,6 +55,10 @@ final class ClientProtocol implements Protocol {
 
     @Override
     public void header(StartTag tag) {
+        if (!host.accepting()) {
+            stream.drop(); // See mayResume.
+            return;
+        }
         ClientHeader header = ClientHeader.read(tag);
         StreamError error = header.error();
         if (error == null) {
@@ -100,10 +104,13 @@ final class ClientProtocol implements Protocol {
         if (account != null && !account.domain().equals(asked)) {
             return StreamError.of(Condition.HOST_UNKNOWN, "the account that has authenticated is of another domain");
         }
-        if (!host.accepting()) {
-            return StreamError.of(Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
-        }
-        return host.turnedAway(stream.peer(), stream.port());
+        String elsewhere = host.elsewhere();
+        return elsewhere == null ? null : StreamError.seeOtherHost(elsewhere, Referrals.WHY);
+    }
+
+    @Override
+    public boolean mayResume() {
+        return state != State.BOUND;
     }
 
     @Override

@@ -1,19 +1,12 @@
 package org.trestle.xmpp.stream;
 
-import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /** What the streams of components need from above. Any thread. */
 public interface ComponentHost {
 
     /** Whether components are taken now; false while the node has no cluster. */
     boolean accepting();
-
-    /** Why a component that comes from there is not taken, and where to go instead; null for one that is welcome. */
-    default @Nullable StreamError refusal(InetSocketAddress peer) {
-        return null;
-    }
 
     /** Who is told of components that were refused before their handshake. */
     default LoginWatch logins() {

@@ -41,9 +41,6 @@ final class ComponentProtocol implements Protocol {
             error = StreamError.of(
                     Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
         }
-        if (error == null) {
-            error = host.refusal(stream.peer());
-        }
         if (error != null) {
             stream.close(error);
             return;

@@ -60,7 +60,7 @@ public final class Entrance {
     /** Ends all streams that are open now; more may come. */
     public void closeStreams(StreamError error) {
         for (CarriedStream stream : open) {
-            stream.later(() -> stream.close(error));
+            stream.later(() -> stream.shutDown(error));
         }
     }
 

@@ -14,6 +14,14 @@ interface Protocol {
     /** Our header, for a stream that ends before it was said. */
     OwnHeader ownHeader();
 
+    /**
+     * Whether the peer may be about to resume a session. A node that cannot serve it closes the connection without a stream
+     * error, which would make clients such as Jitsi's forget their resumption ID.
+     */
+    default boolean mayResume() {
+        return false;
+    }
+
     /** The stream is over. Called once. */
     default void over() {}
 }

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.stream;
 
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +23,6 @@ public interface StreamHost {
     /** Where clients are to go instead of this node (RFC 6120 4.9.3.19), or null when they are welcome. */
     @Nullable
     String elsewhere();
-
-    /** Why somebody who comes from there to this port is not taken, and where to go instead; null for who is welcome. */
-    default @Nullable StreamError turnedAway(InetSocketAddress peer, int port) {
-        String elsewhere = elsewhere();
-        return elsewhere == null ? null : StreamError.seeOtherHost(elsewhere, Referrals.WHY);
-    }
 
     SaslMechanisms mechanisms();
 

@@ -2,7 +2,6 @@ package org.trestle.xmpp.stream;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -18,6 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
+import org.trestle.net.SwitchableListener;
 import org.trestle.net.Transports;
 
 /**
@@ -41,10 +41,10 @@ public final class StreamServer {
      */
     record Connection(Channel channel, InetSocketAddress peer, boolean begun) {}
 
-    private final @Nullable Channel socket;
+    private final @Nullable SwitchableListener socket;
     private final Initializer initializer;
 
-    private StreamServer(@Nullable Channel socket, Initializer initializer) {
+    private StreamServer(@Nullable SwitchableListener socket, Initializer initializer) {
         this.socket = socket;
         this.initializer = initializer;
     }
@@ -70,18 +70,24 @@ public final class StreamServer {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark(limits))
-                .handler(new AcceptGuard(initializer.entrance.arrivals()))
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel listening) {
+                        listening.pipeline().addLast(new AcceptGuard(initializer.entrance.arrivals()));
+                    }
+                })
                 .childHandler(initializer);
-        CompletableFuture<StreamServer> listening = new CompletableFuture<>();
-        ChannelFuture bound = bootstrap.bind(address);
-        bound.addListener(done -> {
-            if (done.isSuccess()) {
-                listening.complete(new StreamServer(bound.channel(), initializer));
-            } else {
-                listening.completeExceptionally(done.cause());
-            }
-        });
-        return listening;
+        SwitchableListener socket = new SwitchableListener(bootstrap, address);
+        return socket.listen(true).thenApply(listening -> new StreamServer(socket, initializer));
+    }
+
+    /** Opens or closes the port. Established connections are not affected. */
+    public CompletionStage<Void> accept(boolean on) {
+        return socket == null ? CompletableFuture.completedFuture(null) : socket.listen(on);
+    }
+
+    public boolean isListening() {
+        return socket != null && socket.isListening();
     }
 
     static WriteBufferWaterMark waterMark(StreamLimits limits) {
@@ -141,7 +147,7 @@ public final class StreamServer {
 
     /** Where it listens. */
     public InetSocketAddress address() {
-        return internet(socket == null ? null : socket.localAddress());
+        return internet(socket == null ? null : socket.address());
     }
 
     /** Who was let in, and what has happened since. */
@@ -167,8 +173,6 @@ public final class StreamServer {
         if (socket == null) {
             return entrance().close(error);
         }
-        CompletableFuture<Void> closed = new CompletableFuture<>();
-        socket.close().addListener(done -> entrance().close(error).thenAccept(closed::complete));
-        return closed;
+        return socket.close().thenCompose(closed -> entrance().close(error));
     }
 }

@@ -23,6 +23,7 @@ public final class WebStreams {
     private final ClientSettings settings;
     private final StreamHost host;
     private final Entrance entrance;
+    private volatile boolean accepting = true;
 
     /** {@code loops}: see {@link org.trestle.net.Transports#group}. */
     public WebStreams(EventLoopGroup loops, ClientSettings settings, StreamHost host) {
@@ -36,14 +37,29 @@ public final class WebStreams {
         return entrance;
     }
 
+    /** While this is off, new streams are refused with status 503, so that a proxy tries the next node. */
+    public void accept(boolean on) {
+        accepting = on;
+    }
+
+    /** Whether a BOSH request is to be answered with status 503. Sessions that are already here continue. */
+    public boolean refuses(byte[] content) {
+        if (accepting) {
+            return false;
+        }
+        BoshBody body = BoshBody.read(content);
+        String sid = body == null ? null : body.attribute("sid");
+        return sid == null || !sessions.containsKey(sid);
+    }
+
     /**
      * Serves a client on a WebSocket. Call this on the connection's loop.
      *
      * @param known called once the client has logged in
-     * @return what takes its frames; null when a limit is reached
+     * @return what takes its frames; null when a limit is reached or this node accepts no clients
      */
     public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable known) {
-        Admission.Ticket ticket = entrance.admit(client.address(), channel::close);
+        Admission.Ticket ticket = accepting ? entrance.admit(client.address(), channel::close) : null;
         if (ticket == null) {
             return null;
         }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -19,10 +18,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 
-/** A node that is emptied: who goes when, and that nothing is lost. */
+/** Draining components and sessions that cannot be resumed. {@link HandoverTest} covers resumable sessions. */
 final class EvacuationTest {
     private static final Duration STEP = Duration.ofMillis(250);
-    private static final Elsewhere OTHERS = new Elsewhere() {
+    static final Elsewhere OTHERS = new Elsewhere() {
         @Override
         public List<String> forClients(int port) {
             return List.of("node2:5222", "node3:5222");
@@ -53,7 +52,7 @@ final class EvacuationTest {
                 .add(leaving.id, Instant.EPOCH)
                 .toCompletableFuture()
                 .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
-        leaving.core.leave(OTHERS);
+        leaving.core.evacuation().drainNode(OTHERS);
         cluster.settle();
     }
 
@@ -75,7 +74,7 @@ final class EvacuationTest {
         Peer alice = leaving.client("alice", "phone");
         Peer plain = leaving.client("carol", "desk");
         Peer bob = cluster.node(1).client("bob", "desk");
-        alice.enable(true, 0);
+        alice.enable(false, 0);
         bob.chat(alice.jid, "one");
         alice.expectMessage("one");
         leave();
@@ -86,7 +85,7 @@ final class EvacuationTest {
         alice.acknowledge(1);
         pass(STEP);
         sentElsewhere(alice);
-        assertEquals(new Remaining(0, 0, null), leaving.core.remaining());
+        assertEquals(Remaining.NOTHING, leaving.core.remaining());
         Peer again = cluster.node(2).client("alice", "phone");
         bob.chat(again.jid, "two");
         again.expectMessage("two");
@@ -101,7 +100,7 @@ final class EvacuationTest {
                 .add("alice@trestle.test", "secret", false)
                 .toCompletableFuture()
                 .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
-        alice.enable(true, 0);
+        alice.enable(false, 0);
         alice.available(0);
         bob.chat(alice.jid, "one");
         alice.expectMessage("one");
@@ -137,7 +136,7 @@ final class EvacuationTest {
         sentElsewhere(second);
         Peer there = cluster.node(2).component("cb2");
         pass(Duration.ofSeconds(1));
-        assertEquals(new Remaining(0, 0, null), leaving.core.remaining());
+        assertEquals(Remaining.NOTHING, leaving.core.remaining());
         alice.chat(moved.jid, "one");
         alice.chat(there.jid, "two");
         moved.expectMessage("one");
@@ -185,29 +184,5 @@ final class EvacuationTest {
         pass(Duration.ofSeconds(11));
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, "cb1.trestle.test");
         assertNull(leaving.core.remaining().moving(), "the next one need not wait for it");
-    }
-
-    @Test
-    void whoComesIsSentToTheOthersInTurnAndRefusedWhenItComesAgain() throws Exception {
-        leave();
-        InetSocketAddress one = new InetSocketAddress("10.0.0.1", 1);
-        InetSocketAddress two = new InetSocketAddress("10.0.0.2", 1);
-        assertEquals("node2:5222", turnedAway(one).host());
-        assertEquals("node3:5222", turnedAway(two).host());
-        assertEquals(Condition.SYSTEM_SHUTDOWN, turnedAway(one).condition());
-        assertEquals("node2:5222", turnedAway(one).host());
-        StreamError component = leaving.core.components().refusal(one);
-        assertNotNull(component);
-        assertEquals("node2:5223", component.host());
-        leaving.core.leave(null);
-        assertNull(leaving.core.sessions().turnedAway(one, 5222));
-        assertNull(leaving.core.components().refusal(one));
-        leaving.client("alice", "phone").expectNothing();
-    }
-
-    private StreamError turnedAway(InetSocketAddress peer) {
-        StreamError error = leaving.core.sessions().turnedAway(peer, 5222);
-        assertNotNull(error);
-        return error;
     }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -449,7 +450,8 @@ final class HeirsTest extends ThreeHeirs {
         }
 
         cluster.log().cut(lonely.id, false);
-        lonely.directory.move("alice@trestle.test", "a", id); // it comes into the log after all
+        lonely.directory.move(Objects.requireNonNull(
+                lonely.directory.binding("alice@trestle.test", "a"))); // it comes into the log after all
         cluster.settle();
         resumed(alice, 1, id, 0, 0).expectMessage("1");
     }

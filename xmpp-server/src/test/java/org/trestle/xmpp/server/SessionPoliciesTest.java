@@ -150,7 +150,7 @@ final class SessionPoliciesTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b");
         Peer bridge = cluster.node(0).component("cb1");
-        cluster.node(0).core.sessions().sendElsewhere("node2.example.com");
+        cluster.node(0).core.evacuation().drainClients("node2.example.com");
         StreamError error = alice.ended();
         assertNotNull(error);
         assertEquals("node2.example.com", error.host());
@@ -158,7 +158,7 @@ final class SessionPoliciesTest {
         assertNull(cluster.node(1).core.sessions().elsewhere());
         bridge.expectNothing();
         bob.expectNothing();
-        cluster.node(0).core.sessions().sendElsewhere(null);
+        cluster.node(0).core.evacuation().drainClients(null);
         assertNull(cluster.node(0).core.sessions().elsewhere());
         cluster.node(0).client("alice", "a").expectNothing();
     }

@@ -98,6 +98,11 @@ final class Wire implements AutoCloseable {
         }
     }
 
+    /** Reads until the server closes the connection, and returns everything that was not read before. */
+    String rest() throws IOException {
+        return unread + new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+
     /** Breaks the connection without a word. */
     void breaks() throws IOException {
         socket.setSoLinger(true, 0);

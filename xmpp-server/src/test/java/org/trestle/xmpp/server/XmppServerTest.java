@@ -226,17 +226,13 @@ final class XmppServerTest extends RealServers {
     }
 
     @Test
-    void withoutAClusterStreamsAreSentAwayAndLoginsRefused() throws Exception {
+    void aFencedNodeEndsSessionsThatCannotBeResumed() throws Exception {
         try (Wire alice = Wire.client(clients(0), "alice", "a");
                 Wire bob = Wire.client(clients(1), "bob", "b")) {
             cluster.node(0).serve(false);
             alice.until("<system-shutdown.*this node has lost its cluster; connect to another node");
-            try (Wire late = new Wire(components(0))) {
-                late.say("<stream:stream to='cb1.trestle.test' xmlns='jabber:component:accept'"
-                                + " xmlns:stream='http://etherx.jabber.org/streams'>")
-                        .until("<system-shutdown");
-            }
             cluster.node(0).serve(true);
+            servers.get(0).updatePorts().toCompletableFuture().get(90, TimeUnit.SECONDS);
             try (Wire again = Wire.client(clients(0), "alice", "a")) {
                 again.say("<message to='bob@trestle.test/b'><body>back</body></message>");
                 bob.until("<body>back</body>");

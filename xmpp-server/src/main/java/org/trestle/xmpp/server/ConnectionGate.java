@@ -1,0 +1,84 @@
+package org.trestle.xmpp.server;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.stream.StreamServer;
+import org.trestle.xmpp.stream.WebStreams;
+
+/**
+ * Refuses new connections while this node is starting, fenced, draining or stopping. The client and component ports are
+ * closed and HTTP transports answer with 503, because proxies and clients try the next node only before a connection is
+ * established. Thread-safe.
+ */
+final class ConnectionGate {
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+    /** The listeners, of which the lists may still grow. */
+    record Listeners(List<StreamServer> clients, List<StreamServer> components, WebStreams web) {}
+
+    private final Cluster cluster;
+    private final Evacuation evacuation;
+    private final Listeners listeners;
+    private final Timers timers;
+    private final TaskMonitor monitor;
+    private final Object lock = new Object();
+    private boolean retryScheduled;
+
+    ConnectionGate(Cluster cluster, Evacuation evacuation, Listeners listeners, Timers timers, TaskMonitor monitor) {
+        this.cluster = cluster;
+        this.evacuation = evacuation;
+        this.listeners = listeners;
+        this.timers = timers;
+        this.monitor = monitor;
+    }
+
+    /** Whether this node wants new clients. */
+    boolean acceptsClients() {
+        return cluster.serving() && evacuation.acceptsClients();
+    }
+
+    /** Whether this node wants new clients, and its client ports are open. */
+    boolean isReady() {
+        return acceptsClients() && listeners.clients().stream().allMatch(StreamServer::isListening);
+    }
+
+    /** Brings the ports into line with the node's state. If a port cannot be opened, this fails and is retried. */
+    CompletionStage<Void> update() {
+        synchronized (lock) {
+            boolean clients = acceptsClients();
+            boolean components = cluster.serving() && evacuation.acceptsComponents();
+            listeners.web().accept(clients);
+            List<CompletableFuture<Void>> changes = new ArrayList<>();
+            listeners.clients().forEach(port -> changes.add(XmppServer.accept(port, "clients", clients)));
+            listeners.components().forEach(port -> changes.add(XmppServer.accept(port, "components", components)));
+            return monitor.watch(CompletableFuture.allOf(changes.toArray(CompletableFuture[]::new)))
+                    .whenComplete((done, failed) -> {
+                        if (failed != null) {
+                            scheduleRetry();
+                        }
+                    });
+        }
+    }
+
+    private void scheduleRetry() {
+        synchronized (lock) {
+            if (!retryScheduled) {
+                retryScheduled = true;
+                timers.after(RETRY_DELAY, this::retry);
+            }
+        }
+    }
+
+    private void retry() {
+        synchronized (lock) {
+            retryScheduled = false;
+            update();
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package org.trestle.xmpp.session;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.StanzaBytes;
+
+/**
+ * Moves detached sessions off a node that is draining or stopping, and adopts those of other such nodes. The draining node
+ * asks a peer, which moves the session exactly as it would for a resuming client. Thread-safe.
+ *
+ * <p>A client may resume at a third node at the same moment. Only the conditional move of feature level 5 decides that race,
+ * so below that level detached sessions stay where they are, and the standby takes them over when this node stops.
+ */
+public final class SessionHandover {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionHandover.class);
+
+    private static final String ADOPT = "session-adopt";
+    private static final byte REFUSED = 0;
+    private static final byte ADOPTED = 1;
+
+    /** The peer adopts sessions, but this one has ended or moved in the meantime. */
+    private static final byte SKIPPED = 2;
+
+    private static final int MAX_IN_FLIGHT = 256;
+
+    /** How long a peer that refused or failed is not asked again. */
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+    /** How long this node waits for a peer to fetch and restore a session that has moved there. */
+    private static final Duration RESTORE_TIMEOUT = Duration.ofSeconds(15);
+
+    private record Departure(Binding destination, long nanos) {}
+
+    private final Cluster cluster;
+    private final Sessions sessions;
+    private final SessionContext context;
+    private final DrainingNodes draining;
+    private final Supplier<? extends EventExecutor> loops;
+    private final AtomicInteger turn = new AtomicInteger();
+
+    /** Sessions about which a request to a peer is in flight. */
+    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+
+    private final Map<NodeId, Long> refusedAt = new ConcurrentHashMap<>();
+
+    /** Sessions of lost nodes that this node holds as their standby. They would end if it stopped. */
+    private final Map<String, Binding> inherited = new ConcurrentHashMap<>();
+
+    /** Sessions that have moved to a peer which may not have fetched their state yet. */
+    private final Map<String, Departure> departures = new ConcurrentHashMap<>();
+
+    private volatile @Nullable Subscription watching;
+
+    /** @param loops chooses the event loop of each adopted session */
+    public SessionHandover(Cluster cluster, Sessions sessions, Supplier<? extends EventExecutor> loops) {
+        this.cluster = cluster;
+        this.sessions = sessions;
+        this.context = sessions.context();
+        this.draining = new DrainingNodes(cluster.tables());
+        this.loops = loops;
+        cluster.questions().answer(ADOPT, request -> adopt(read(request)).thenApply(answer -> new byte[] {answer}));
+    }
+
+    private CompletionStage<Byte> adopt(Binding from) {
+        if (watching != null || !sessions.accepting() || !(loops.get() instanceof EventLoop loop)) {
+            return CompletableFuture.completedFuture(REFUSED);
+        }
+        return sessions.adopt(from, loop).thenApply(adopted -> adopted ? ADOPTED : SKIPPED);
+    }
+
+    /** Starts or ends the handover of this node's sessions. While it is on, this node adopts none. Calls must not overlap. */
+    public void enable(boolean on) {
+        Subscription before = watching;
+        if (on && before == null) {
+            watching = cluster.directory().listen(new Directory.Listener() {
+                @Override
+                public void waits(Binding before, Binding after) {
+                    if (after.node().equals(cluster.self())) {
+                        inherited.put(after.session(), after);
+                    }
+                }
+
+                @Override
+                public void moved(Binding before, Binding after) {
+                    if (before.node().equals(cluster.self()) && !after.node().equals(cluster.self())) {
+                        departures.put(after.session(), new Departure(after, context.nanos()));
+                    }
+                }
+            });
+            cluster.directory().waiting().forEach(binding -> inherited.put(binding.session(), binding));
+        } else if (!on && before != null) {
+            watching = null;
+            before.close();
+            inherited.clear();
+            departures.clear();
+        }
+    }
+
+    /** Whether sessions can continue on another node. A node has a standby exactly if a peer accepts sessions. */
+    public boolean isPossible() {
+        return context.copies().isOn();
+    }
+
+    /** Whether all members support adoption. */
+    public boolean canMoveDetached() {
+        return cluster.level() >= Cluster.RESOURCE_LIMITS;
+    }
+
+    /**
+     * Asks a peer to adopt a detached session, unless too many requests are in flight. The caller retries while it is here.
+     *
+     * @param overdue whether to stop waiting for the client's last stanzas to reach their receivers
+     */
+    public void offer(ClientSession session, boolean overdue) {
+        if (inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(session.id())) {
+            return;
+        }
+        session.onLoop(() -> {
+            FullJid jid = session.address();
+            Binding here = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
+            if (here != null
+                    && here.session().equals(session.id())
+                    && here.node().equals(cluster.self())
+                    && session.isWaiting()
+                    && (overdue || session.isSettled())) {
+                session.offered();
+                request(here);
+            } else {
+                inFlight.remove(session.id());
+            }
+        });
+    }
+
+    /** Offers inherited sessions, and checks on those that have left. Called a few times per second. */
+    public void step() {
+        inherited.values().removeIf(binding -> !isUnchanged(binding));
+        for (Binding binding : inherited.values()) {
+            if (canMoveDetached() && inFlight.size() < MAX_IN_FLIGHT && inFlight.add(binding.session())) {
+                request(binding);
+            }
+        }
+        departures
+                .values()
+                .removeIf(each ->
+                        !isUnchanged(each.destination) || context.nanos() - each.nanos > RESTORE_TIMEOUT.toNanos());
+        departures.forEach((id, departure) -> {
+            if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(id)) {
+                context.copies().has(departure.destination.node(), id).whenComplete((restored, failed) -> {
+                    if (Boolean.TRUE.equals(restored)) {
+                        departures.remove(id, departure);
+                    }
+                    inFlight.remove(id);
+                });
+            }
+        });
+    }
+
+    private boolean isUnchanged(Binding seen) {
+        Binding now = cluster.directory().binding(seen.account(), seen.resource());
+        return now != null
+                && now.session().equals(seen.session())
+                && now.node().equals(seen.node())
+                && now.waiting() == seen.waiting();
+    }
+
+    private void request(Binding here) {
+        List<NodeId> peers = peers();
+        if (peers.isEmpty()) {
+            inFlight.remove(here.session());
+            return;
+        }
+        NodeId peer = peers.get(Math.floorMod(turn.getAndIncrement(), peers.size()));
+        cluster.questions().ask(peer, ADOPT, write(here)).whenComplete((answer, failed) -> {
+            if (failed != null || answer.length != 1 || answer[0] == REFUSED) {
+                LOG.debug("node {} did not adopt a session: {}", peer, failed == null ? "refused" : failed.toString());
+                refusedAt.put(peer, context.nanos());
+            } else if (answer[0] == ADOPTED) {
+                departures.remove(here.session());
+            }
+            inFlight.remove(here.session());
+        });
+    }
+
+    private List<NodeId> peers() {
+        refusedAt.values().removeIf(nanos -> context.nanos() - nanos > RETRY_DELAY.toNanos());
+        return cluster.status().peers().stream()
+                .filter(ClusterStatus.Peer::up)
+                .map(ClusterStatus.Peer::id)
+                .filter(id -> !id.equals(cluster.self()) && !draining.contains(id) && !refusedAt.containsKey(id))
+                .toList();
+    }
+
+    /** The number of sessions of lost nodes that this node still holds. */
+    public int inherited() {
+        return (int) inherited.values().stream().filter(this::isUnchanged).count();
+    }
+
+    /** Whether a peer may still need this node to restore a session. */
+    public boolean isInProgress() {
+        return !inFlight.isEmpty() || !departures.isEmpty();
+    }
+
+    /** Whether every peer has just refused, for example because the whole cluster is stopping. */
+    public boolean isRefusedByAll() {
+        return peers().isEmpty();
+    }
+
+    private static byte[] write(Binding binding) {
+        ByteBuf out = Unpooled.buffer();
+        StanzaBytes.text(out, binding.account());
+        StanzaBytes.text(out, binding.resource());
+        StanzaBytes.text(out, binding.node().value());
+        StanzaBytes.text(out, binding.session());
+        return ByteBufUtil.getBytes(out.writeBoolean(binding.waiting()));
+    }
+
+    /** Reads the fields that identify a session and its location, which are all that a move needs. */
+    private static Binding read(byte[] request) {
+        ByteBuf in = Unpooled.wrappedBuffer(request);
+        return new Binding(
+                StanzaBytes.text(in),
+                StanzaBytes.text(in),
+                new NodeId(StanzaBytes.text(in)),
+                StanzaBytes.text(in),
+                new byte[0],
+                0,
+                in.readBoolean());
+    }
+}
