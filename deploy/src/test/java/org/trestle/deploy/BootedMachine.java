@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.testing.SkipPolicy;
 
 /** A folder with all that is on a machine's disk, in which systemd runs. It has no network but its own loopback address. */
 final class BootedMachine implements AutoCloseable {
@@ -24,7 +25,7 @@ final class BootedMachine implements AutoCloseable {
     /** Null, with the reason in the output, where systemd cannot be started. */
     static @Nullable BootedMachine boot(Path disk, Path log) throws IOException {
         if (!Programs.has("systemd-nspawn")) {
-            System.out.println("SKIPPED: what systemd does; systemd-nspawn is not on this machine");
+            SkipPolicy.skipPart("systemd-nspawn", "the program is not installed");
             return null;
         }
         Process process = new ProcessBuilder("unshare", "--mount", "src/test/sh/boot", disk.toString())
@@ -37,7 +38,7 @@ final class BootedMachine implements AutoCloseable {
                 () -> "systemd runs; it says:\n" + booted.said(),
                 () -> !process.isAlive() || booted.isUp());
         if (!process.isAlive()) {
-            System.out.println("SKIPPED: what systemd does, for it does not run here: " + booted.said());
+            SkipPolicy.skipPart("systemd-boot", "systemd does not start in a container here: " + booted.said());
             return null;
         }
         return booted;

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
+import org.trestle.testing.SkipPolicy;
 
 /**
  * What the last release was, built from its commit. That takes a minute, once: it stays in {@code target}, and tests that run at the
@@ -28,8 +29,8 @@ final class LastRelease {
             Shell.run("git", "cat-file", "-e", COMMIT + "^{commit}");
             return true;
         } catch (IOException missing) {
-            System.out.println("SKIPPED: the upgrade from the last release, whose commit " + COMMIT
-                    + " is not in this checkout; git fetch --unshallow brings it");
+            SkipPolicy.skipPart(
+                    "last-release", "commit " + COMMIT + " is not in this checkout; run git fetch --unshallow");
             return false;
         }
     }

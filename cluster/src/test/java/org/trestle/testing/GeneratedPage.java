@@ -1,0 +1,61 @@
+package org.trestle.testing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Builds a Markdown page of {@code docs/reference} and compares it with the committed file. */
+public final class GeneratedPage {
+    private static final Pattern MARKUP = Pattern.compile("`[^`]*`|<br>|\\*\\*|[<*]");
+
+    private final Path file;
+    private final StringBuilder text = new StringBuilder();
+    private boolean inTable;
+
+    public GeneratedPage(String name, String title, String introduction) {
+        file = Path.of("../docs/reference", name);
+        text.append("<!-- Generated from the code. See CONTRIBUTING.md before you edit this page. -->\n\n# ")
+                .append(title)
+                .append("\n\n")
+                .append(introduction);
+    }
+
+    public GeneratedPage section(String title) {
+        text.append("\n## ").append(title).append('\n');
+        inTable = false;
+        return this;
+    }
+
+    /** Adds a table row. The first row of a section is the table's heading. */
+    public void row(String... cells) {
+        text.append(inTable ? "|" : "\n|");
+        for (String cell : cells) {
+            text.append(' ').append(escape(cell)).append(" |");
+        }
+        text.append(inTable ? "\n" : "\n|" + "---|".repeat(cells.length) + "\n");
+        inTable = true;
+    }
+
+    /** Escapes what Markdown would interpret in running text, such as a placeholder in angle brackets. */
+    private static String escape(String cell) {
+        return MARKUP.matcher(cell)
+                .replaceAll(
+                        match -> Matcher.quoteReplacement((match.group().length() == 1 ? "\\" : "") + match.group()))
+                .replace("|", "\\|");
+    }
+
+    /** Fails if the file differs. With {@code -Dtrestle.golden=write}, the file is written first. */
+    public void verify() throws IOException {
+        if (System.getProperty("trestle.golden", "").equals("write")) {
+            Files.writeString(file, text);
+        }
+        assertEquals(
+                text.toString(),
+                Files.exists(file) ? Files.readString(file) : "",
+                file + " is out of date; run this test with -Dtrestle.golden=write");
+    }
+}
