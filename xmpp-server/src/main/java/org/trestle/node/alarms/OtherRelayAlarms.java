@@ -70,7 +70,7 @@ public final class OtherRelayAlarms implements Alarms.Source, AutoCloseable {
         return switch (status) {
             case AUTHENTICATION_FAILURE ->
                 new Alarm(
-                        "turnCredentialsRefused",
+                        Alarm.RELAY_CREDENTIALS_REFUSED,
                         relay.id(),
                         status.word(),
                         name + " refuses the credentials that clients are given for it",

@@ -58,7 +58,7 @@ public final class RelayAlarms implements Alarms.Source {
 
     private static Alarm alarm(RefusalLine<Refusal> line) {
         return new Alarm(
-                "turnCredentialsRefused",
+                Alarm.RELAY_CREDENTIALS_REFUSED,
                 "",
                 "authenticationFailure",
                 "the relay of this node has refused "

@@ -1,14 +1,6 @@
 package org.trestle.node.manual;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigObject;
-import com.typesafe.config.ConfigRenderOptions;
-import com.typesafe.config.ConfigValue;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.node.console.Verb;
@@ -109,38 +101,17 @@ public final class Manual {
                                 + "those below, in HOCON: listen.client = 5222, or listen { client = 5222 }, all within trestle { }. What the whole cluster "
                                 + "shares is set with xmpp(1), and is in no file.")
                 .section("Options");
-        Config reference = ConfigFactory.parseResources(Manual.class.getClassLoader(), "reference.conf");
-        options(page, "", reference.root());
+        for (OptionReference.Item item : OptionReference.read()) {
+            if (item instanceof OptionReference.Group group) {
+                page.entry(
+                        group.options().stream()
+                                .map(option -> option.name() + " = " + option.defaultValue())
+                                .toList(),
+                        group.description());
+            } else if (item instanceof OptionReference.Section section) {
+                page.part(section.name()).text(section.description());
+            }
+        }
         return page.section("See also").text("trestle(1), xmpp(1)").page();
-    }
-
-    private static void options(Roff page, String prefix, ConfigObject section) {
-        List<Map.Entry<String, ConfigValue>> inOrder = new ArrayList<>(section.entrySet());
-        inOrder.sort(Comparator.comparing(entry -> entry.getValue().origin().lineNumber()));
-        List<String> names = new ArrayList<>();
-        String meaning = "";
-        for (Map.Entry<String, ConfigValue> entry : inOrder) {
-            String name = prefix + entry.getKey();
-            String comment = String.join(" ", entry.getValue().origin().comments())
-                    .replaceAll("\\s+", " ")
-                    .strip();
-            boolean inner = entry.getValue() instanceof ConfigObject object && !object.isEmpty();
-            if (!names.isEmpty() && (inner || !comment.isEmpty())) { // else the comment above is about both
-                page.entry(names, meaning);
-                names.clear();
-            }
-            if (inner) {
-                if (!comment.isEmpty()) {
-                    page.part(name).text(comment);
-                }
-                options(page, name + ".", (ConfigObject) entry.getValue());
-                continue;
-            }
-            meaning = names.isEmpty() ? comment : meaning;
-            names.add(name + " = " + entry.getValue().render(ConfigRenderOptions.concise()));
-        }
-        if (!names.isEmpty()) {
-            page.entry(names, meaning);
-        }
     }
 }

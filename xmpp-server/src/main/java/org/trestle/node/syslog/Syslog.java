@@ -98,7 +98,7 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
                 .filter(carrier -> carrier.trouble() != null)
                 .map(
                         carrier -> new Alarm(
-                                "syslogServerUnavailable",
+                                Alarm.SYSLOG_UNAVAILABLE,
                                 carrier.server().toString(),
                                 "serviceUnavailable",
                                 "this node's log does not reach the syslog server " + carrier.server() + ": "

@@ -50,17 +50,17 @@ public final class CommandRoute implements JsonRoute {
         this.desk = desk;
     }
 
-    static String path(Verb<?> verb) {
+    public static String path(Verb<?> verb) {
         return PREFIX + verb.words().replace(' ', '/');
     }
 
     /** Whether it is asked with GET. */
-    static boolean isLook(Verb<?> verb) {
+    public static boolean isLook(Verb<?> verb) {
         return verb.right() == Verb.Right.LOOK;
     }
 
     /** Whether it is asked with POST: a file is too much for an address. */
-    static boolean takesBody(Verb<?> verb) {
+    public static boolean takesBody(Verb<?> verb) {
         return !isLook(verb)
                 || verb.usage().arguments().stream().anyMatch(argument -> argument.type() == Usage.Type.FILE);
     }
