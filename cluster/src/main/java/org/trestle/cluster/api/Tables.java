@@ -21,6 +21,15 @@ public interface Tables {
     /** Commits a change. Fails with {@link ClusterUnavailableException} when no quorum answers in time. */
     CompletionStage<Outcome> commit(Change change);
 
+    /**
+     * Commits a change that takes effect only if the current epoch of {@code node} still lasts at its log index. A change that was
+     * delayed by a partition therefore cannot follow the changes of the node that took over. Below feature level 5 this is the same as
+     * {@link #commit}.
+     */
+    default CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+        return commit(change);
+    }
+
     /** Runs {@code committing}, whose changes travel together: one entry of the log costs much more than a change. */
     void together(Runnable committing);
 

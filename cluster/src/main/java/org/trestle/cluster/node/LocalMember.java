@@ -80,7 +80,11 @@ final class LocalMember {
         Lease lease = settings.lease().equals(Lease.LAN.lease()) ? Lease.LAN : Lease.of(settings.lease());
         long bears = Memory.admitted(Runtime.getRuntime().maxMemory());
         announcer = new NodeAnnouncer(
-                parts.nodes(), parts.tables(), () -> parts.state().bears(identity.node(), bears), record);
+                parts.nodes(),
+                parts.tables(),
+                () -> parts.state().bears(identity.node(), bears),
+                parts.state()::level,
+                record);
         EventLoop control = parts.links().control();
         liveness = Liveness.start(
                 transport.control(),

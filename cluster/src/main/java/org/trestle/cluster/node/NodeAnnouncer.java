@@ -2,11 +2,13 @@ package org.trestle.cluster.node;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
@@ -22,10 +24,17 @@ final class NodeAnnouncer implements LivenessCommands {
     private final Tables tables;
     private final Supplier<@Nullable Change> memory;
     private final MemberRecord self;
+    private final IntSupplier level;
+
+    /** Whether this process has had an epoch, and therefore holds the sessions that the directory lists for this node. */
+    private volatile boolean hasAnnounced;
+
     private volatile String complaint = "";
 
     /** {@code memory}: what is to be written before this node counts as up; null when nothing is. */
-    NodeAnnouncer(StateNodes nodes, Tables tables, Supplier<@Nullable Change> memory, MemberRecord self) {
+    NodeAnnouncer(
+            StateNodes nodes, Tables tables, Supplier<@Nullable Change> memory, IntSupplier level, MemberRecord self) {
+        this.level = level;
         this.nodes = nodes;
         this.tables = tables;
         this.memory = memory;
@@ -36,8 +45,9 @@ final class NodeAnnouncer implements LivenessCommands {
     public CompletionStage<Long> announce() {
         Change change = memory.get();
         CompletionStage<?> said = change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
-        return said.thenCompose(done -> nodes.up(self)).thenCompose(result -> {
+        return said.thenCompose(done -> beginEpoch()).thenCompose(result -> {
             if (result.done()) {
+                hasAnnounced = true;
                 complaint = "";
                 return CompletableFuture.completedFuture(result.index());
             }
@@ -54,6 +64,10 @@ final class NodeAnnouncer implements LivenessCommands {
             }
             return CompletableFuture.failedFuture(new ClusterUnavailableException(words));
         });
+    }
+
+    private CompletionStage<StateNodes.Result> beginEpoch() {
+        return hasAnnounced && level.getAsInt() >= Cluster.RESOURCE_LIMITS ? nodes.recovered(self) : nodes.up(self);
     }
 
     @Override

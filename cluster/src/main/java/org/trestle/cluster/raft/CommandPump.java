@@ -266,13 +266,14 @@ final class CommandPump {
             sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
             more = sweeping;
         }
+        // Callers that retry do so in the order of the failures, so the older commands fail first.
+        unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
+                "no quorum of the cluster answered in time; the command may have taken effect or not")));
         unsent.forEach(waiting -> {
             pending.addAndGet(-waiting.cost());
             waiting.result.completeExceptionally(new ClusterUnavailableException(
                     "no quorum of the cluster could be reached; the command was not sent and has no effect"));
         });
-        unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
-                "no quorum of the cluster answered in time; the command may have taken effect or not")));
         return more;
     }
 

@@ -85,6 +85,10 @@ public final class ClusterState implements StateMachine {
                 limit();
             }
             return reply;
+        } else if (command instanceof Command.WriteInEpoch write) {
+            return nodes.current(write.node(), write.epoch())
+                    ? run(index, new Command.Write(write.change()))
+                    : deposed(index);
         } else if (command instanceof Command.WriteStaged staged) {
             Reply reply = Staged.apply(index, staged, tables);
             budget.level(level());
@@ -109,6 +113,9 @@ public final class ClusterState implements StateMachine {
             return sessions.detach(index, detach);
         } else if (command instanceof Command.NodeUp up) {
             return node(up.member().id(), nodes.up(index, up.member()), true);
+        } else if (command instanceof Command.NodeRecovered recovered) {
+            NodeId id = recovered.member().id();
+            return node(id, nodes.up(index, recovered.member()), id, true);
         } else if (command instanceof Command.NodeLost lost) {
             return node(lost.node(), nodes.lost(index, lost.node(), lost.epoch()), false);
         } else {
@@ -123,8 +130,13 @@ public final class ClusterState implements StateMachine {
 
     /** {@code isBack}: it begins its next epoch with this entry. */
     private Reply node(NodeId node, NodeView.Outcome outcome, boolean isBack) {
+        return node(node, outcome, heir(node), isBack);
+    }
+
+    /** {@code holder} is the node on which the sessions of the ended epoch wait, or null if they end with it. */
+    private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean isBack) {
         Runnable ended =
-                outcome.ends() ? sessions.end(node, heir(node), isBack && level() >= Cluster.LASTING_HEIRS) : () -> {};
+                outcome.ends() ? sessions.end(node, holder, isBack && level() >= Cluster.LASTING_HEIRS) : () -> {};
         outcome.begins().run();
         ended.run();
         limit();

@@ -10,6 +10,9 @@ import org.trestle.cluster.api.NodeId;
 sealed interface Command {
     record Write(Change change) implements Command {}
 
+    /** A write that takes effect only while {@code epoch} of the node lasts. Requires feature level 5. */
+    record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
+
     /** Applies the {@code pieces} of one change, which lie in the table {@link Staged#TABLE}, as if they were one. */
     record WriteStaged(String name, int pieces) implements Command {}
 
@@ -43,6 +46,12 @@ sealed interface Command {
 
     /** The node starts a new epoch; nothing of its former one is left. */
     record NodeUp(MemberRecord member) implements Command {}
+
+    /**
+     * Like {@link NodeUp}, from a process that was fenced and still holds its sessions in memory. Unless the node was declared lost,
+     * they wait on the node itself and not on its standby. Requires feature level 5.
+     */
+    record NodeRecovered(MemberRecord member) implements Command {}
 
     /** The others have declared the node lost, as it was in {@code epoch}. */
     record NodeLost(NodeId node, long epoch) implements Command {}

@@ -30,6 +30,8 @@ final class CommandCodec {
     private static final int WRITE_STAGED = 11;
     private static final int MOVE = 12;
     private static final int MOVE_FROM = 13;
+    private static final int WRITE_IN_EPOCH = 16;
+    private static final int NODE_RECOVERED = 17;
 
     private CommandCodec() {}
 
@@ -49,6 +51,11 @@ final class CommandCodec {
     private static void write(Command command, DataOutput out) throws IOException {
         if (command instanceof Command.Write write) {
             out.writeByte(WRITE);
+            change(write.change(), out);
+        } else if (command instanceof Command.WriteInEpoch write) {
+            out.writeByte(WRITE_IN_EPOCH);
+            Wire.node(out, write.node());
+            Wire.number(out, write.epoch());
             change(write.change(), out);
         } else if (command instanceof Command.WriteStaged staged) {
             out.writeByte(WRITE_STAGED);
@@ -89,6 +96,9 @@ final class CommandCodec {
         } else if (command instanceof Command.NodeUp up) {
             out.writeByte(NODE_UP);
             Wire.member(out, up.member());
+        } else if (command instanceof Command.NodeRecovered recovered) {
+            out.writeByte(NODE_RECOVERED);
+            Wire.member(out, recovered.member());
         } else if (command instanceof Command.NodeLost lost) {
             out.writeByte(NODE_LOST);
             Wire.node(out, lost.node());
@@ -179,6 +189,8 @@ final class CommandCodec {
             case UNBIND -> new Command.Unbind(name(in), name(in), session(in));
             case ATTACH -> new Command.Attach(Wire.node(in), epoch(in), name(in), session(in));
             case DETACH -> new Command.Detach(name(in), session(in));
+            case WRITE_IN_EPOCH -> new Command.WriteInEpoch(Wire.node(in), Wire.number(in, Long.MAX_VALUE), change(in));
+            case NODE_RECOVERED -> new Command.NodeRecovered(Wire.member(in));
             case NODE_UP -> new Command.NodeUp(Wire.member(in));
             case NODE_LOST -> new Command.NodeLost(Wire.node(in), epoch(in));
             case NODE_GONE -> new Command.NodeGone(Wire.node(in));

@@ -46,6 +46,14 @@ public final class StateNodes {
         return submit(new Command.NodeUp(member));
     }
 
+    /**
+     * Like {@link #up}, for a process that was fenced: its sessions wait on the node itself, unless it was declared lost. All members
+     * must have feature level 5.
+     */
+    public CompletionStage<Result> recovered(MemberRecord member) {
+        return submit(new Command.NodeRecovered(member));
+    }
+
     /** Declares a node lost: all its entries of the directory end in this one entry, unless {@code epoch} is over. */
     public CompletionStage<Result> lost(NodeId node, long epoch) {
         return submission.submitUrgent(new Command.NodeLost(node, epoch)).thenApply(StateNodes::result);

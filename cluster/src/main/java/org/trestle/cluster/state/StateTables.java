@@ -8,6 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateUse;
 import org.trestle.cluster.api.Subscription;
@@ -60,10 +62,21 @@ public final class StateTables implements Tables {
         return submit(new Command.Write(change));
     }
 
+    @Override
+    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+        if (state.level() < Cluster.RESOURCE_LIMITS) {
+            return commit(change);
+        }
+        checkDeclared(change);
+        TableView.checkDistinct(change);
+        return submit(new Command.WriteInEpoch(node, state.epochs().epoch(node), change));
+    }
+
     private CompletionStage<Outcome> submit(Command command) {
         return submission.submit(command).thenCompose(reply -> switch (reply.status()) {
             case APPLIED -> done(new Outcome(true, null, reply.index()));
             case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));
+            case DEPOSED -> Submission.fail("the cluster has declared this node lost; nothing was written");
             case FULL -> Submission.full(reply);
             default -> Submission.fail("the cluster refused the change, nothing was written: " + reply.detail());
         });

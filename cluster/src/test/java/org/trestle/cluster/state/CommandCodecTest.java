@@ -32,6 +32,9 @@ final class CommandCodecTest {
             new Command.Attach(A, 5, "cb1.x", "c1"),
             new Command.Detach("cb1.x", "c1"),
             new Command.NodeUp(Machine.member(A, 1)),
+            new Command.NodeRecovered(Machine.member(A, 1)),
+            new Command.WriteInEpoch(
+                    A, 5, Change.of().put("users", "alice", utf8("key")).build()),
             new Command.NodeLost(A, 5),
             new Command.NodeGone(A),
             new Command.BindFree(new Command.Bind(A, 5, "alice@x", "phone", "s2", new byte[] {1}), "s1"),

@@ -180,4 +180,22 @@ final class HeirsTest {
         level(A, 1);
         assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString(), "nobody"), chosen);
     }
+
+    @Test
+    void aRecoveredNodeKeepsItsSessionsUnlessItWasDeclaredLost() {
+        List.of(A, B, C).forEach(node -> level(node, Levels.OWN));
+        machine.bind(A, "phone", "s1");
+        inherits(B, A);
+        Command recovered = new Command.NodeRecovered(Machine.member(A, 1));
+
+        machine.apply(recovered);
+        machine.apply(recovered); // The first announcement has timed out.
+        assertEquals(A, phone().node());
+        assertTrue(phone().waiting());
+
+        assertEquals(Status.APPLIED, move(A, "s1"));
+        lost(A);
+        machine.apply(recovered);
+        assertEquals(B, phone().node());
+    }
 }

@@ -30,7 +30,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     static final int WHOLE = 1;
 
     /** How long an answer is kept for who asks late. */
-    private static final Duration ASKED = Duration.ofSeconds(30);
+    static final Duration ASKED = Duration.ofSeconds(30);
 
     private static final String AT = " at ";
     private static final Duration ROUND = Duration.ofMinutes(1);
@@ -101,7 +101,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         if (!fits) {
             copies.remove(session);
             Binding binding = binding(known, session);
-            if (binding != null && binding.waiting()) {
+            if (binding != null && binding.waiting() && binding.node().equals(cluster.self())) {
                 directory.unbind(binding.account(), binding.resource(), session);
             }
         }
@@ -139,10 +139,11 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         });
     }
 
-    private void give(String move, SessionCopy copy) {
+    private void give(String move, SessionCopy copy, int committed) {
         ByteBuf out = Unpooled.buffer(512);
         synchronized (copy) {
-            copy.write(out);
+            copy.committed(committed);
+            copy.writeForHandover(out);
         }
         answer(move).complete(ByteBufUtil.getBytes(out));
     }
@@ -167,7 +168,12 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         }
         String move = move(session);
         NodeId source = sources.get(session);
-        if (before.waiting() && source != null) {
+        int committed = endpoints.lastCommitted(session);
+        // A session that waits on its own node, which has recovered from fencing, is handed over like a connected one.
+        if (endpoints.get(session) instanceof ClientSession here
+                && (!before.waiting() || cluster.self().equals(source))) {
+            endpoints.inLogOrder(here, () -> here.whenRestored(() -> handOver(move, here, committed)));
+        } else if (before.waiting() && source != null) {
             SessionCopy known = copies.get(session);
             if (known != null) {
                 synchronized (known) {
@@ -177,20 +183,24 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
             cluster.bus().whenSilent(source, () -> {
                 SessionCopy all = copies.remove(session);
                 if (all != null) {
-                    give(move, all);
+                    give(move, all, committed);
                 } else {
                     answer(move).completeExceptionally(notKnown());
                 }
             });
-        } else if (!before.waiting() && endpoints.get(session) instanceof ClientSession here) {
-            endpoints.inLogOrder(here, () -> {
-                SessionCopy copy = here.copy();
-                here.giveAway();
-                give(move, copy);
-            });
         } else {
             answer(move).completeExceptionally(notKnown());
         }
+    }
+
+    private void handOver(String move, ClientSession session, int committed) {
+        if (session.isClosed()) {
+            answer(move).completeExceptionally(notKnown());
+            return;
+        }
+        SessionCopy copy = session.copy();
+        session.giveAway();
+        give(move, copy, committed);
     }
 
     @Override
@@ -206,7 +216,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         timers.after(ROUND, () -> {
             if (!over) {
                 copies.entrySet().removeIf(each -> binding(each.getValue(), each.getKey()) == null);
-                sources.keySet().retainAll(copies.keySet());
+                sources.keySet().removeIf(session -> !copies.containsKey(session) && endpoints.get(session) == null);
                 begin();
             }
         });

@@ -50,6 +50,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     private volatile @Nullable Heir heir;
     private volatile boolean closed;
     private volatile boolean retired;
+    private volatile boolean failover;
 
     /** {@code limits}: of what waits for a client. */
     public HeirLink(
@@ -95,6 +96,7 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     private void follow(@Nullable Heir next) {
         heir = next;
+        failover = next != null || (failover && cluster.level() >= Cluster.RESOURCE_LIMITS);
         if (next != null) {
             tellAll(next);
         } else {
@@ -116,7 +118,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         for (EventLoop loop : endpoints.loops()) {
             loop.execute(() -> endpoints.on(loop, endpoint -> {
                 if (endpoint instanceof ClientSession session) {
-                    session.stopTelling();
+                    session.suspend();
                 }
             }));
         }
@@ -226,7 +228,12 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     @Override
     public boolean mayBeElsewhere() {
-        return isOn() && !cluster.mayAct();
+        return failover && !cluster.mayAct();
+    }
+
+    @Override
+    public boolean supportsFailover() {
+        return failover;
     }
 
     @Override
@@ -272,14 +279,27 @@ public final class HeirLink implements Copies, AutoCloseable {
     @Override
     public CompletionStage<SessionCopy> fetch(NodeId node, String session) {
         String move = keeper.move(session);
-        CompletionStage<byte[]> answer = node.equals(cluster.self()) ? keeper.given(move) : copy(node, move, ATTEMPTS);
-        return answer.thenApply(bytes -> SessionCopy.read(Unpooled.wrappedBuffer(bytes)));
+        CompletionStage<byte[]> answer =
+                node.equals(cluster.self()) ? keeper.given(move) : copy(node, move, timers.nanos());
+        return answer.thenApply(bytes -> SessionCopy.readHandover(Unpooled.wrappedBuffer(bytes)));
     }
 
-    /** Nobody else has it now: a link that is stuck is replaced before the next attempt. */
-    private CompletionStage<byte[]> copy(NodeId node, String move, int attempts) {
+    /** Retries while the quorum is lost, for as long as the other node keeps the only replica. */
+    private CompletionStage<byte[]> copy(NodeId node, String move, long since) {
+        return attempt(node, move, ATTEMPTS).exceptionallyCompose(failed -> {
+            if (closed || cluster.mayAct() || timers.nanos() - since > CopyKeeper.ASKED.toNanos()) {
+                return CompletableFuture.failedFuture(failed);
+            }
+            CompletableFuture<Void> pause = new CompletableFuture<>();
+            timers.after(AGAIN, () -> pause.complete(null));
+            return pause.thenCompose(over -> copy(node, move, since));
+        });
+    }
+
+    /** The transport replaces a stuck link before the next attempt. */
+    private CompletionStage<byte[]> attempt(NodeId node, String move, int attempts) {
         CompletionStage<byte[]> answer = ask(node, COPY, move);
-        return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> copy(node, move, attempts - 1));
+        return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> attempt(node, move, attempts - 1));
     }
 
     @Override

@@ -97,7 +97,7 @@ final class AccountRules {
 
     /** RFC 6121 8.5.2.2.1. Resources of negative priority may want a copy of what is taken for later. */
     private void nobody(BareJid account, Message unmarked, Transit transit) {
-        Message message = hooks.marked(unmarked, account);
+        Message message = hooks.markedForStorage(unmarked, account, transit);
         if (services.unreceived(message, account, transit.source())) {
             meters.count(RouteOutcome.SERVED);
             copies.received(account, message, transit, binding -> false);

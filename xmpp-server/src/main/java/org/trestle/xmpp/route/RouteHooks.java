@@ -34,6 +34,9 @@ public final class RouteHooks {
 
         /** A message that more than one resource of the account, or one that comes later, may see; changed once only. */
         Message marked(Message message, BareJid account);
+
+        /** Like {@link #marked}, but a message that its sender sends again with the same sequence number gets the same ID. */
+        Message markedRepeatably(Message message, BareJid account, String sequence, int number);
     }
 
     /** Third stage: the copies for the resources that want them (see {@link org.trestle.xmpp.session.Availability}). */
@@ -98,6 +101,14 @@ public final class RouteHooks {
     Message marked(Message message, BareJid account) {
         Stamp hook = stamp;
         return hook == null ? message : hook.marked(message, account);
+    }
+
+    /** Stamps a message that is stored, so that the store recognizes a duplicate after a failover. */
+    Message markedForStorage(Message message, BareJid account, Transit transit) {
+        Stamp hook = stamp;
+        return hook == null || transit.number() == 0
+                ? marked(message, account)
+                : hook.markedRepeatably(message, account, transit.session(), transit.number());
     }
 
     @Nullable

@@ -4,11 +4,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -33,6 +37,8 @@ public final class ClientSession extends Endpoint {
     /** How long a client may take to send again what was not acknowledged. */
     private static final Duration AGAIN = Duration.ofSeconds(30);
 
+    private static final CompletableFuture<Void> RESTORED = CompletableFuture.completedFuture(null);
+
     private final FullJid jid;
     private final WebQuery query;
     private final Sessions sessions;
@@ -46,10 +52,14 @@ public final class ClientSession extends Endpoint {
     private boolean greeted;
     private boolean givenAway;
     private boolean offered;
-    private volatile boolean arriving;
+
+    /** Set once, when this object stops acting for the client: the node was fenced, or the session has moved. */
+    private volatile boolean superseded;
+
     private boolean doubtful;
     private boolean returned;
     private long returnedAt;
+    private volatile CompletableFuture<Void> restored = RESTORED;
 
     ClientSession(String id, FullJid jid, XmppStream stream, Sessions sessions) {
         super(id, sessions.context().priorities().of(jid), stream, sessions.context());
@@ -139,7 +149,7 @@ public final class ClientSession extends Endpoint {
      */
     @Override
     public int number() {
-        return context().copies().isOn() ? resumption.taken().number() : 0;
+        return context().copies().supportsFailover() ? resumption.taken().number() : 0;
     }
 
     /** Sends a stanza in the name of this resource. */
@@ -316,9 +326,49 @@ public final class ClientSession extends Endpoint {
         return resumption.copy();
     }
 
-    /** Nothing more is told of it: the cluster has given this node up, or soon does. On the loop. */
-    public void stopTelling() {
-        resumption.report().stop();
+    /**
+     * Stops acting for the client because the node's epoch is over. Nothing more is committed, acknowledged or replicated. The session
+     * still collects its output, so it can serve as its own replica if the node recovers. Thread-safe.
+     */
+    public void suspend() {
+        superseded = true;
+        onLoop(() -> resumption.report().stop());
+    }
+
+    /** Whether the session can continue only through a move in the directory, as after a crash. Thread-safe. */
+    boolean isSuperseded() {
+        if (!superseded && isResumable() && context().copies().mayBeElsewhere()) {
+            superseded = true; // The lease has expired, although the node has not noticed yet.
+        }
+        return superseded;
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        if (isSuperseded()) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("this node no longer serves the session; nothing was written"));
+        }
+        return isResumable() ? tables.commitInEpoch(sessions.node(), change) : tables.commit(change);
+    }
+
+    @Override
+    public boolean willResend() {
+        return isResumable() && isSuperseded() && !resumption.taken().hasAcknowledgedEarly();
+    }
+
+    /** Whether the stanza with this sequence number reached the log before the session moved here. On the loop. */
+    public boolean wasCommitted(int number) {
+        return resumption.taken().wasCommitted(number);
+    }
+
+    /** Runs {@code task} as soon as {@link #copy} is complete, which is at once unless the state is still in transit. On the loop. */
+    public void whenRestored(Runnable task) {
+        if (isArriving()) {
+            restored.whenComplete((done, failed) -> task.run());
+        } else {
+            task.run();
+        }
     }
 
     /** Whether the heir is told of it. On the loop. */
@@ -334,6 +384,7 @@ public final class ClientSession extends Endpoint {
     /** The session goes on elsewhere: it ends here without a word to anybody. On the loop. */
     public void giveAway() {
         givenAway = true;
+        superseded = true;
         if (resumption.isAway() || offered) {
             stream().drop();
         } else {
@@ -348,7 +399,9 @@ public final class ClientSession extends Endpoint {
     /** The connection is closed as if it were lost. Any thread. */
     void cut() {
         onLoop(() -> {
-            if (!isClosed() && !resumption.isAway()) {
+            if (isArriving()) {
+                stream().drop();
+            } else if (!isClosed() && !resumption.isAway()) {
                 resumption.lost();
                 stream().drop();
             }
@@ -357,11 +410,11 @@ public final class ClientSession extends Endpoint {
 
     /** Whether the session has moved to this node, and its state has not been restored yet. Thread-safe. */
     public boolean isArriving() {
-        return arriving;
+        return !restored.isDone();
     }
 
     void awaitCopy() {
-        arriving = true;
+        restored = new CompletableFuture<>();
         resumption.awaitCopy();
     }
 
@@ -379,10 +432,13 @@ public final class ClientSession extends Endpoint {
         greeted = state.greeted();
         bound = true;
         own.restore(state, binding);
-        resumption.restore(copy, state, acknowledged);
-        arriving = false;
+        resumption.restore(copy, state, superseded ? null : acknowledged);
         context().switchboard().present(this, copy.present());
         context().rules().returned(this);
+        if (superseded) {
+            suspend();
+        }
+        restored.complete(null);
     }
 
     // One stream after the other (XEP-0198).
@@ -418,7 +474,7 @@ public final class ClientSession extends Endpoint {
 
     /** Goes on with another stream; {@code acknowledged}: how many stanzas the client has. On the loop of both. */
     ResumeResult resume(XmppStream other, int acknowledged) {
-        if (givenAway) {
+        if (isSuperseded()) {
             return new ResumeResult.NotNow();
         }
         if (stream() instanceof NoStream) {
@@ -541,6 +597,7 @@ public final class ClientSession extends Endpoint {
     /** XEP-0198 5: what the client may not have goes the way of what is sent to a resource that is not there. */
     @Override
     protected void gone() {
+        afterwards(() -> restored.complete(null));
         if (givenAway) {
             sessions.left(this);
             resumption.forget();

@@ -17,6 +17,14 @@ public interface Copies {
      */
     boolean mayBeElsewhere();
 
+    /**
+     * Whether clients may send stanzas again after a failover, so that stanzas need sequence numbers. This remains true while a node
+     * is temporarily without a standby, because the node keeps its own sessions when it is fenced. Thread-safe.
+     */
+    default boolean supportsFailover() {
+        return isOn();
+    }
+
     /** Where the next word about a session goes, see {@link SessionCopy}. Only while {@link #isOn}, on the loop of the session. */
     ByteBuf word(ClientSession session);
 

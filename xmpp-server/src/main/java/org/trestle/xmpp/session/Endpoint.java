@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
@@ -138,6 +140,22 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** What it is sending is taken over only when {@code written} is complete, or has failed, which it is told. On the loop. */
     public void until(CompletionStage<?> written) {}
+
+    /**
+     * Commits a change on behalf of the peer. Features use this instead of {@link Tables#commit}, also for retries, so that the change
+     * cannot overtake what the peer sends after a failover. Thread-safe.
+     */
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        return tables.commit(change);
+    }
+
+    /**
+     * Whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
+     * error here. Thread-safe.
+     */
+    public boolean willResend() {
+        return false;
+    }
 
     // What it is sent.
 

@@ -11,6 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -32,6 +33,7 @@ public final class Endpoints {
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong changes = new AtomicLong();
     private volatile Absent absent = NOBODY;
+    private volatile ToIntFunction<String> lastCommitted = session -> 0;
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
 
@@ -80,6 +82,16 @@ public final class Endpoints {
     /** Runs {@code task} on the endpoint's loop, behind what the log has said to it so far. On the thread that applies the log. */
     public void inLogOrder(Endpoint endpoint, Runnable task) {
         logOrder.accept(endpoint.loop(), task);
+    }
+
+    /** Registers the source of {@link #lastCommitted}. */
+    public void trackCommits(ToIntFunction<String> source) {
+        lastCommitted = source;
+    }
+
+    /** The sequence number of the session's last room message in the log, or 0 if none is known. On the thread that applies the log. */
+    public int lastCommitted(String session) {
+        return lastCommitted.applyAsInt(session);
     }
 
     /** Sessions of other nodes with which this one goes on when those die. */

@@ -81,23 +81,23 @@ final class OwnPresence {
         int number = ++announcements;
         announcing = number;
         published = attributes;
-        sessions.publish(session, attributes)
+        session.until(sessions.publish(session, attributes)
                 .whenComplete((done, failed) -> session.onLoop(() -> {
                     // Of several that waited for the directory the last one counts: presence is a state.
                     if (announcing == number) {
                         announcing = 0;
                         if (failed == null) {
                             announced(sent);
-                        } else {
+                        } else if (!session.willResend()) {
                             published = Availability.connected();
                             bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
                         }
                     }
-                }));
+                })));
     }
 
     private void announced(Presence sent) {
-        if (session.isClosed()) {
+        if (session.isClosed() || session.willResend()) {
             return;
         }
         FullJid jid = session.address();

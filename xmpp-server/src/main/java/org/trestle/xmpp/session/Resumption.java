@@ -249,7 +249,7 @@ final class Resumption implements StreamManagement {
     void restore(SessionCopy copy, SessionState state, @Nullable Integer acknowledged) {
         enabled = true;
         time = Duration.ofSeconds(state.seconds());
-        taken.restore(state.uncounted(), copy.handled());
+        taken.restore(state.uncounted(), copy.handled(), copy.committed());
         unacknowledged.restore(
                 copy.acknowledged(),
                 copy.unacknowledged(),
@@ -275,6 +275,7 @@ final class Resumption implements StreamManagement {
     /** All that another node needs to go on. What others have not had yet the client sends again: later ones would overtake it. */
     SessionCopy copy() {
         SessionCopy copy = report.copy(taken.had(), unacknowledged.acknowledged());
+        copy.committed(taken.committed());
         unacknowledged.all().forEach(copy::add);
         copy.add(context.switchboard().presentTo(session));
         return copy;

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.jid.BareJid;
@@ -52,6 +54,9 @@ final class Returning implements Directory.Listener {
     private final Copies copies;
     private final Timers timers;
     private final Map<String, Coming> coming = new ConcurrentHashMap<>();
+
+    /** False while a starting node replays old log entries. */
+    private volatile boolean hasServed;
 
     Returning(Sessions sessions, Cluster cluster, Endpoints endpoints) {
         this.sessions = sessions;
@@ -165,6 +170,11 @@ final class Returning implements Directory.Listener {
 
     private ResumeResult restored(ClientSession session, Runnable restore) {
         restore.run();
+        if (session.isSuperseded()) {
+            session.cut();
+            return new ResumeResult
+                    .NotNow(); // The node was fenced meanwhile; it keeps the session for the next attempt.
+        }
         sessions.context().meters().resumed();
         return new ResumeResult.Resumed(session, session.management().handled());
     }
@@ -192,37 +202,47 @@ final class Returning implements Directory.Listener {
 
     /**
      * Waits until the session can be taken, because its node was lost or has confirmed that it can hand it over. The result
-     * is its location at that moment, or empty if it has ended or the time is up.
+     * is its location at that moment, or empty if it has ended. Fails if its node does not answer in time.
      */
     private CompletionStage<Optional<Binding>> locate(Binding known, long end) {
         CompletableFuture<Optional<Binding>> left = new CompletableFuture<>();
-        lookWhetherLost(known, end, left);
-        askItsNode(known, left);
+        AtomicBoolean denied = new AtomicBoolean();
+        lookWhetherLost(known, end, left, denied);
+        askItsNode(known, left, denied);
         return left;
     }
 
     /** One that does not have it may be about to get it, or have left it to its heir a moment ago, which the directory will tell. */
-    private void askItsNode(Binding known, CompletableFuture<Optional<Binding>> left) {
+    private void askItsNode(Binding known, CompletableFuture<Optional<Binding>> left, AtomicBoolean denied) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         if (now != null && !left.isDone()) {
             copies.has(now.node(), known.session()).whenComplete((has, failed) -> {
                 if (Boolean.TRUE.equals(has)) {
                     left.complete(Optional.of(now));
                 } else {
-                    timers.after(ASK, () -> askItsNode(known, left));
+                    denied.set(failed == null);
+                    timers.after(ASK, () -> askItsNode(known, left, denied));
                 }
             });
         }
     }
 
-    private void lookWhetherLost(Binding known, long end, CompletableFuture<Optional<Binding>> left) {
+    private void lookWhetherLost(
+            Binding known, long end, CompletableFuture<Optional<Binding>> left, AtomicBoolean denied) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
-        if (now == null || !now.session().equals(known.session()) || timers.nanos() - end >= 0) {
+        if (now == null || !now.session().equals(known.session())) {
             left.complete(Optional.empty());
         } else if (now.waiting()) {
             left.complete(Optional.of(now));
+        } else if (timers.nanos() - end >= 0) {
+            if (denied.get()) {
+                left.complete(Optional.empty());
+            } else {
+                // The session may still exist, so the client must keep its resumption ID and retry.
+                left.completeExceptionally(new ClusterUnavailableException("the session's node does not answer"));
+            }
         } else if (!left.isDone()) {
-            timers.after(LOOK, () -> lookWhetherLost(known, end, left));
+            timers.after(LOOK, () -> lookWhetherLost(known, end, left, denied));
         }
     }
 
@@ -230,14 +250,17 @@ final class Returning implements Directory.Listener {
     @Override
     public void waits(Binding before, Binding after) {
         if (before.node().equals(cluster.self()) && endpoints.get(before.session()) instanceof ClientSession session) {
-            // This node was declared lost. A stream error would make the client forget its resumption ID.
-            session.cut();
-            session.onLoop(session::giveAway);
+            session.suspend();
+            session.cut(); // A stream error would make the client forget its resumption ID.
+            // A node that has recovered from fencing keeps the session as its own replica.
+            if (!after.node().equals(cluster.self()) || !(session.isResumable() || session.isArriving())) {
+                session.onLoop(session::giveAway);
+            }
         }
         if (!after.node().equals(cluster.self())) {
             return;
         }
-        if (copies.keeps(after.session())) {
+        if (hasState(after.session()) || before.node().equals(cluster.self())) {
             inherit(after);
         } else {
             cluster.bus().whenSilent(before.node(), () -> inherit(after));
@@ -246,6 +269,7 @@ final class Returning implements Directory.Listener {
 
     /** This node serves again, and sees to what has come to wait here meanwhile. */
     void serves() {
+        hasServed = true;
         cluster.directory().waiting().forEach(this::inherit);
     }
 
@@ -254,11 +278,18 @@ final class Returning implements Directory.Listener {
         if (!cluster.serving() || waiting(known) == null) {
             return;
         }
-        if (copies.keeps(known.session())) {
+        if (hasState(known.session())) {
             takeSoon(known);
         } else {
             sessions.giveBack(jid(known), known.session());
         }
+    }
+
+    /** Whether this node has a replica of the session, or the session itself from before it was fenced. */
+    private boolean hasState(String id) {
+        return copies.keeps(id)
+                || (endpoints.get(id) instanceof ClientSession session
+                        && (session.isResumable() || session.isArriving()));
     }
 
     /** Null when it does not wait here any more. */
@@ -286,18 +317,19 @@ final class Returning implements Directory.Listener {
         if (!after.node().equals(cluster.self())) {
             return;
         }
-        if (!isComing(after.session()) && cluster.serving() && cluster.bus().loop() instanceof EventLoop loop) {
-            // The log has answered too late for its client, who will ask again.
+        if (!isComing(after.session()) && hasServed && cluster.bus().loop() instanceof EventLoop loop) {
+            // The move has committed after its timeout, possibly while this node is fenced. The client will retry.
             take(new NoStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
         Coming now = coming.get(after.session());
         if (now != null) {
+            boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.begun(now.session);
             sessions.context().switchboard().arrived(after);
             copies.fetch(before.node(), after.session()).whenComplete((copy, failed) -> {
                 if (failed != null) {
                     now.copy.completeExceptionally(failed);
-                } else if (before.waiting()) {
+                } else if (before.waiting() && !isRecovered) {
                     now.copy.complete(copy);
                 } else {
                     now.session

@@ -48,6 +48,7 @@ public final class SessionCopy {
     private long entry;
     private int place;
     private boolean isTold = true;
+    private int committed;
 
     SessionCopy(String address, SessionState state, int handled, int acknowledged, Heard heard, long entry, int place) {
         this(address, state.encode(), handled, acknowledged, heard, entry, place);
@@ -185,6 +186,29 @@ public final class SessionCopy {
         }
         StanzaBytes.number(out, fromLog.isEmpty() ? entry : fromLog.getLast().entry);
         StanzaBytes.number(out, fromLog.isEmpty() ? place : fromLog.getLast().place);
+    }
+
+    /** Notes the sequence number of a room message of the client that is in the log; 0 stands for none. */
+    public void committed(int number) {
+        if (number != 0 && (committed == 0 || number - committed > 0)) {
+            committed = number;
+        }
+    }
+
+    int committed() {
+        return committed;
+    }
+
+    /** Encodes the replica for the node that takes the session over. Earlier releases ignore the trailing sequence number. */
+    public void writeForHandover(ByteBuf out) {
+        write(out);
+        out.writeInt(committed);
+    }
+
+    public static SessionCopy readHandover(ByteBuf in) {
+        SessionCopy copy = read(in);
+        copy.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
+        return copy;
     }
 
     public static SessionCopy read(ByteBuf in) {

@@ -14,6 +14,7 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.Priority;
@@ -96,6 +97,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
     /** Returns the priority of an address, whether or not it has a session. */
     public Priority priorityOf(Jid address) {
         return context.priorities().of(address);
+    }
+
+    NodeId node() {
+        return cluster.self();
     }
 
     /** Sessions of this node. */
@@ -197,9 +202,12 @@ public final class Sessions implements StreamHost, AutoCloseable {
             return returning.soon(
                     () -> resume(stream, account, name, handled)); // with a connection that is lost by now
         }
-        if (endpoints.get(id) instanceof ClientSession session
-                && isOf(session.address().bareJid(), account)) {
-            return stream.moveTo(session.loop()).thenApply(there -> session.resume(stream, handled));
+        ClientSession local = endpoints.get(id) instanceof ClientSession session
+                        && isOf(session.address().bareJid(), account)
+                ? session
+                : null;
+        if (local != null && !local.isSuperseded()) {
+            return stream.moveTo(local.loop()).thenApply(there -> local.resume(stream, handled));
         }
         Binding elsewhere = returning.find(account, name);
         if (elsewhere != null
@@ -208,6 +216,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
             return accepting()
                     ? returning.resume(stream, elsewhere, handled)
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
+        }
+        if (local != null && elsewhere != null) {
+            // The entry that ends this node's epoch has not been applied yet.
+            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         context.meters().notResumed();
         return CompletableFuture.completedFuture(
@@ -316,7 +328,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
     public void letGo(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession session) {
-                if (session.isResumable() && (open || context.copies().isOn())) {
+                if ((session.isResumable() || session.isArriving())
+                        && (open || context.copies().isOn())) {
                     session.cut();
                 } else {
                     session.close(error);

@@ -18,6 +18,9 @@ final class Taken {
     /** Who asks again and again hears of the last ones. */
     private static final int MOST_REQUESTS = 64;
 
+    /** After this many further stanzas {@link #committed} is forgotten, long before the numbers wrap around. */
+    private static final int MAX_RESENT_STANZAS = 1 << 20;
+
     /** Somebody who waits until so many stanzas are safe. */
     private record Request(int count, IntConsumer answer) {}
 
@@ -36,6 +39,12 @@ final class Taken {
     private int safe;
 
     private boolean securing;
+
+    /** Whether a resumption on this node has acknowledged stanzas that are not committed yet. */
+    private volatile boolean acknowledgedEarly;
+
+    /** The sequence number of the last room message that was committed before the session moved here; 0 if there is none. */
+    private int committed;
 
     Taken(ClientSession session, SessionContext context, SessionReport report) {
         this.session = session;
@@ -122,6 +131,9 @@ final class Taken {
         int told = had;
         underWay.whenSettled(() -> context.copies().whenSafe(session, () -> {
             securing = false;
+            if (session.isSuperseded()) {
+                return; // Commits may have failed without an error to the client, which must send them again.
+            }
             boolean isHeard = !report.isTold() || !context.copies().isOn();
             raise(isHeard ? count : told, count);
             answer();
@@ -143,15 +155,36 @@ final class Taken {
     /** The client comes back, and is told all that this node has taken: what it sent again would be counted twice. */
     int again() {
         requests.clear();
+        if (underWay.settled(all) != all) {
+            acknowledgedEarly = true;
+            underWay.whenSettled(() -> acknowledgedEarly = session.isSuperseded());
+        }
         raise(all - uncounted, all - uncounted);
         return safe;
     }
 
     /** Goes on where another node was. */
-    void restore(int before, int count) {
+    void restore(int before, int count, int lastCommitted) {
+        committed = lastCommitted;
         uncounted = before;
         all = before + count;
         had = count;
         safe = count;
+    }
+
+    boolean hasAcknowledgedEarly() {
+        return acknowledgedEarly;
+    }
+
+    int committed() {
+        return committed;
+    }
+
+    /** Room messages of one session are committed in order, so the last committed number covers all earlier ones. */
+    boolean wasCommitted(int number) {
+        if (number - committed > MAX_RESENT_STANZAS) {
+            committed = 0;
+        }
+        return committed != 0 && number != 0 && number - committed <= 0;
     }
 }

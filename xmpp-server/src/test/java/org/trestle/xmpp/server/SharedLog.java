@@ -27,6 +27,8 @@ import org.trestle.cluster.state.ClusterState;
 final class SharedLog {
     private record Waiting(long index, CompletableFuture<Void> done) {}
 
+    private record Held(byte[] command, CompletableFuture<byte[]> result) {}
+
     private final Object lock = new Object();
     private final List<byte[]> entries = new ArrayList<>();
     private final Map<NodeId, ClusterState> states = new LinkedHashMap<>();
@@ -34,6 +36,7 @@ final class SharedLog {
     private final Set<NodeId> lagging = new HashSet<>();
     private final Set<NodeId> cut = new HashSet<>();
     private final Queue<Runnable> later = new ArrayDeque<>();
+    private final Map<NodeId, List<Held>> stalled = new HashMap<>();
     private boolean applying;
     private final List<Waiting> waiting = new ArrayList<>();
 
@@ -77,6 +80,39 @@ final class SharedLog {
                 catchUp(node);
             }
             complete();
+        }
+    }
+
+    /** The node's commands wait in order, as they do while it has no quorum. */
+    void stall(NodeId node) {
+        synchronized (lock) {
+            stalled.put(node, new ArrayList<>());
+        }
+    }
+
+    /** The number of commands that wait on a stalled node. */
+    int held(NodeId node) {
+        synchronized (lock) {
+            return stalled.get(node).size();
+        }
+    }
+
+    /** All waiting commands time out. As in the real log, the first one is in flight and may still take effect; the others do not. */
+    void timeOut(NodeId node) {
+        synchronized (lock) {
+            List<Held> held = stalled.get(node);
+            List<Held> all = List.copyOf(held);
+            held.subList(1, held.size()).clear();
+            all.forEach(each -> each.result.completeExceptionally(new ClusterUnavailableException("no quorum")));
+        }
+    }
+
+    /** The commands of a stalled node reach the log, followed by those that their results cause. */
+    void release(NodeId node) {
+        synchronized (lock) {
+            for (Held each : stalled.remove(node)) {
+                end(node).submit(each.command).thenAccept(each.result::complete);
+            }
         }
     }
 
@@ -127,6 +163,11 @@ final class SharedLog {
             synchronized (lock) {
                 if (cut.contains(self)) {
                     return CompletableFuture.failedFuture(new ClusterUnavailableException("no quorum"));
+                }
+                if (stalled.containsKey(self)) {
+                    Held held = new Held(command, new CompletableFuture<>());
+                    stalled.get(self).add(held);
+                    return held.result;
                 }
                 if (applying) {
                     // A listener writes: its turn comes after what it was told of.

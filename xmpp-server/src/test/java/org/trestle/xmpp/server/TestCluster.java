@@ -82,7 +82,7 @@ final class TestCluster implements AutoCloseable {
     private final SharedLog log = new SharedLog();
     final ManualTimers timers = new ManualTimers();
     final FakeServices services = new FakeServices();
-    final List<Node> nodes = new ArrayList<>();
+    final List<Node> nodes = new CopyOnWriteArrayList<>();
 
     TestCluster(int size) throws Exception {
         this(size, SessionLimits.DEFAULT);
@@ -110,6 +110,18 @@ final class TestCluster implements AutoCloseable {
         }
         settle();
         return this;
+    }
+
+    /** Starts one more node. Like a restarted one, it has the replicated state but has not seen the events that led to it. */
+    Node addNode() throws Exception {
+        Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
+        nodes.add(node);
+        node.tables
+                .commit(node.state.bears(node.id, 1 << 30))
+                .toCompletableFuture()
+                .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        settle();
+        return node;
     }
 
     Node node(int index) {
@@ -305,6 +317,13 @@ final class TestCluster implements AutoCloseable {
         /** It has a majority again, and was not declared lost meanwhile. */
         void beginAnew() throws Exception {
             up();
+            serve(true);
+            settle();
+        }
+
+        /** The same as {@link #beginAnew} at feature level 5, where a fenced node keeps its sessions. */
+        void recover() throws Exception {
+            new StateNodes(() -> end).recovered(member).toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             serve(true);
             settle();
         }

@@ -2,9 +2,7 @@ package org.trestle.xmpp.feature.blocking;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.AccountsOnly;
 import org.trestle.xmpp.feature.Feature;
@@ -15,7 +13,6 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Unwritten;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -24,9 +21,6 @@ import org.trestle.xmpp.xml.Element;
 /** XEP-0191: each account has a replicated list of whom it blocks, in force on all nodes. */
 public final class BlockingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:blocking";
-
-    /** How often a change is tried again when another one of the same list came first. */
-    private static final int ATTEMPTS = 10;
 
     @Override
     public FeatureInfo info() {
@@ -40,6 +34,7 @@ public final class BlockingFeature implements Feature {
         BlockPushes pushes = new BlockPushes(context);
         context.untilClosed(lists.follow(pushes));
         context.route().screen(lists);
+        BlockListWriter writer = new BlockListWriter(context.site());
         context.disco(NAMESPACE, Scope.SERVER);
         context.iq(Iq.Type.GET, "blocklist", NAMESPACE, Scope.ACCOUNT, request -> {
             pushes.wanted(request.iq().from());
@@ -47,9 +42,9 @@ public final class BlockingFeature implements Feature {
                     "blocklist",
                     account(request) == null ? Set.of() : list(tables, request).jids()));
         });
-        IqHandler block = new AccountsOnly(context.site().accounts(), request -> block(tables, request));
+        IqHandler block = new AccountsOnly(context.site().accounts(), request -> block(writer, request));
         context.iq(Iq.Type.SET, "block", NAMESPACE, Scope.ACCOUNT, block);
-        context.iq(Iq.Type.SET, "unblock", NAMESPACE, Scope.ACCOUNT, request -> unblock(tables, request));
+        context.iq(Iq.Type.SET, "unblock", NAMESPACE, Scope.ACCOUNT, request -> unblock(writer, request));
     }
 
     static Element items(String name, Set<Jid> jids) {
@@ -72,7 +67,7 @@ public final class BlockingFeature implements Feature {
         return account == null ? BlockList.EMPTY : BlockList.of(tables.get(BlockLists.TABLE, account.toString()));
     }
 
-    private static void block(Tables tables, IqRequest request) {
+    private static void block(BlockListWriter writer, IqRequest request) {
         Set<Jid> jids = named(request);
         if (jids == null) {
             return;
@@ -81,13 +76,13 @@ public final class BlockingFeature implements Feature {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "there is no item to block"));
             return;
         }
-        write(tables, request, list -> list.with(jids), ATTEMPTS);
+        writer.write(request, list -> list.with(jids));
     }
 
-    private static void unblock(Tables tables, IqRequest request) {
+    private static void unblock(BlockListWriter writer, IqRequest request) {
         Set<Jid> jids = named(request);
         if (jids != null) {
-            write(tables, request, list -> list.without(jids), ATTEMPTS);
+            writer.write(request, list -> list.without(jids));
         }
     }
 
@@ -108,39 +103,5 @@ public final class BlockingFeature implements Feature {
             }
         }
         return jids;
-    }
-
-    private static void write(Tables tables, IqRequest request, UnaryOperator<BlockList> change, int attempts) {
-        BareJid account = account(request);
-        if (account == null) {
-            request.refuse(StanzaError.of(Condition.NOT_ALLOWED));
-            return;
-        }
-        BlockList old = list(tables, request);
-        BlockList list = change.apply(old);
-        if (list.jids().equals(old.jids())) {
-            request.answer();
-        } else if (!list.fits() && list.jids().size() > old.jids().size()) {
-            request.refuse(StanzaError.of(
-                    Condition.POLICY_VIOLATION,
-                    "an account can block " + BlockList.MOST + " addresses of " + BlockList.MOST_BYTES / 1024
-                            + " KiB together; unblock some first"));
-        } else {
-            Change.Builder row = Change.of();
-            if (list.isEmpty()) {
-                row.delete(BlockLists.TABLE, account.toString(), old.version());
-            } else {
-                row.put(BlockLists.TABLE, account.toString(), list.encode(), old.version());
-            }
-            tables.commit(row.build()).whenComplete((outcome, failed) -> {
-                if (failed == null && outcome.applied()) {
-                    request.answer();
-                } else if (failed == null && attempts > 1) {
-                    write(tables, request, change, attempts - 1);
-                } else {
-                    request.refuse(Unwritten.error(failed, "the cluster did not answer; try again"));
-                }
-            });
-        }
     }
 }

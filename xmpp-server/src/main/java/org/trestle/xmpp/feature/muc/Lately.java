@@ -21,6 +21,11 @@ final class Lately {
             values.set(Math.floorMod(next.getAndIncrement(), MOST), value);
         }
 
+        /** 0 while it is empty. */
+        long newest() {
+            return values.get(Math.floorMod(next.get() - 1, MOST));
+        }
+
         boolean isEmpty() {
             return values.get(0) == 0;
         }
@@ -72,6 +77,11 @@ final class Lately {
             hashes.add(hash(id, content));
         }
         return true;
+    }
+
+    /** The sequence number of the last message in the log; 0 if there is none. */
+    int lastNumber() {
+        return (int) numbers.newest();
     }
 
     /** One with a number may have come first over a node that writes none. */

@@ -190,6 +190,12 @@ final class LiveRoom {
         lately.computeIfAbsent(session, who -> new Lately()).moves();
     }
 
+    /** The sequence number of the session's last message in this room; 0 if none is known. */
+    int lastNumber(String session) {
+        Lately known = lately.get(session);
+        return known == null ? 0 : known.lastNumber();
+    }
+
     /** Whether the log has this message of the session already. */
     boolean hasSaid(String session, Message message, int number) {
         Lately known = lately.get(session);

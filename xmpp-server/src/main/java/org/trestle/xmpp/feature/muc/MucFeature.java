@@ -79,10 +79,20 @@ public final class MucFeature implements Feature {
                         .map(domain -> new Description.Item(domain, null, "Rooms"))
                         .toList());
         context.untilClosed(cluster.tables().onSettled(voice::settled));
+        context.site().endpoints().trackCommits(session -> lastNumber(book, session));
         context.untilClosed(book.follow(voice::tell));
         RoomGuard guard =
                 new RoomGuard(cluster, book, entry, timers, context.site().accounts()::isAnonymous);
         context.untilClosed(guard.begin());
         context.untilClosed(services.follow(guard::closed));
+    }
+
+    /** The newest sequence number of the session over all its rooms. Numbers wrap around, so they are compared by difference. */
+    private static int lastNumber(RoomBook book, String session) {
+        return book.roomsOf(session).stream()
+                .mapToInt(room -> room.lastNumber(session))
+                .filter(number -> number != 0)
+                .reduce((one, other) -> one - other > 0 ? one : other)
+                .orElse(0);
     }
 }

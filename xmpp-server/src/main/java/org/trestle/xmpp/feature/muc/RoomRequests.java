@@ -194,6 +194,9 @@ final class RoomRequests {
             // What a client sends again over another node may be in the log already.
             boolean isRepeated = sender instanceof ClientSession session && session.hasReturned();
             int number = sender.number(); // of this stanza only while it is being routed
+            if (sender instanceof ClientSession session && session.wasCommitted(number)) {
+                return;
+            }
             RoomWork.Decision said = () -> {
                 LiveRoom live = book.at(room);
                 Occupant who = live.with(sender.id());

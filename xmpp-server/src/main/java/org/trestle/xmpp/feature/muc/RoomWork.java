@@ -134,7 +134,7 @@ final class RoomWork {
         CompletionStage<Tables.Outcome> written;
         pace.finish(sender.loop());
         try {
-            written = write(decision, tables::commit);
+            written = write(decision, change -> sender.commit(tables, change));
         } catch (Refused refused) {
             if (number == 1) {
                 catchUp(stanza, sender, decision, done, over);
@@ -186,7 +186,7 @@ final class RoomWork {
         CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
         pace.add(sender.loop(), () -> {
             try {
-                tables.commit(change).whenComplete((outcome, failed) -> {
+                sender.commit(tables, change).whenComplete((outcome, failed) -> {
                     if (failed == null) {
                         written.complete(outcome);
                     } else {
@@ -230,7 +230,9 @@ final class RoomWork {
         sender.until(taken);
         inTurn(sender, () -> {
             try {
-                step.take();
+                if (!sender.willResend()) {
+                    step.take();
+                }
             } catch (Refused refused) {
                 refuse(stanza, sender, refused);
             }
@@ -289,7 +291,7 @@ final class RoomWork {
     }
 
     void refuse(Stanza stanza, Endpoint sender, Refused refused) {
-        Stanza error = refused.answer(stanza);
+        Stanza error = sender.willResend() ? null : refused.answer(stanza);
         if (error != null && sender.deliver(error, null) == Endpoint.Delivery.CLOSED) {
             switchboard.route(error, null);
         }

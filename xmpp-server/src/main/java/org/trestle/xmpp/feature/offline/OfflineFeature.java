@@ -95,7 +95,8 @@ public final class OfflineFeature implements Feature {
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,
                 id(context.site(), message, account),
-                new OfflineMessage(message, context.site().timers().now(), dated));
+                new OfflineMessage(message, context.site().timers().now(), dated),
+                sender);
         if (kept == null) {
             return false;
         }
@@ -103,6 +104,9 @@ public final class OfflineFeature implements Feature {
             endpoint.until(kept);
         }
         kept.whenComplete((outcome, failed) -> {
+            if (failed != null && sender instanceof Endpoint endpoint && endpoint.willResend()) {
+                return;
+            }
             if (failed != null
                     && (Unwritten.full(failed)
                             || isHeard(sender, context)

@@ -21,6 +21,8 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Source;
 
 /**
  * The messages that are kept, a row each: the key is the account, a slash, and the id by which the account knows the message.
@@ -118,7 +120,7 @@ final class OfflineStore {
      * @return null when the account has as much as it may; else completes once it is kept, or fails when it may not be
      */
     @Nullable
-    CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage message) {
+    CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage message, @Nullable Source sender) {
         byte[] value = message.encode();
         Room room = reserve(account.toString(), value.length);
         if (room != Room.YES) {
@@ -133,9 +135,9 @@ final class OfflineStore {
                 default -> null;
             };
         }
-        return tables.commit(Change.of()
-                        .put(TABLE, account + "/" + id, value, Change.ABSENT)
-                        .build())
+        Change change =
+                Change.of().put(TABLE, account + "/" + id, value, Change.ABSENT).build();
+        return (sender instanceof Endpoint endpoint ? endpoint.commit(tables, change) : tables.commit(change))
                 .whenComplete((outcome, failed) -> {
                     release(account.toString(), value.length);
                     if (failed == null && outcome.applied()) {

@@ -92,12 +92,12 @@ final class RosterRequests {
         } else if ("remove".equals(item.attribute("subscription"))) {
             remove(request, from.bareJid(), jid.bare());
         } else {
-            put(request, from.bareJid(), jid.bare(), item);
+            put(request, jid.bare(), item);
         }
     }
 
     /** 2.3, 2.4: a client decides about name and groups only. */
-    private void put(IqRequest request, BareJid account, Jid contact, Element item) {
+    private void put(IqRequest request, Jid contact, Element item) {
         List<String> groups = new ArrayList<>();
         for (Element child : item.children()) {
             if (child.is("group", RosterFeature.NAMESPACE)) {
@@ -112,7 +112,6 @@ final class RosterRequests {
         }
         change(
                 request,
-                account,
                 null,
                 (mine, none) -> Draft.of(mine.with(mine.contact(contact).listed(name, groups)), none));
     }
@@ -149,7 +148,7 @@ final class RosterRequests {
         BareJid other = contact instanceof BareJid bare && site.domains().test(bare.domain()) && !bare.equals(account)
                 ? bare
                 : null;
-        change(request, account, other, (mine, theirs) -> removed(account, contact, other != null, mine, theirs));
+        change(request, other, (mine, theirs) -> removed(account, contact, other != null, mine, theirs));
     }
 
     private static Draft removed(BareJid account, Jid jid, boolean here, Roster mine, Roster theirs) {
@@ -178,7 +177,7 @@ final class RosterRequests {
         return new Draft(mine.with(Contact.unknown(jid)), others, false, onward, null);
     }
 
-    private void change(IqRequest request, BareJid account, @Nullable BareJid other, Rosters.Plan plan) {
+    private void change(IqRequest request, @Nullable BareJid other, Rosters.Plan plan) {
         FullJid from = asker(request);
         ClientSession session = from == null ? null : session(from);
         if (session == null) {
@@ -187,7 +186,7 @@ final class RosterRequests {
         }
         Object turn = new Object();
         session.hold(turn);
-        rosters.change(account, other, plan)
+        session.until(rosters.change(session, other, plan)
                 .whenComplete((draft, failed) -> session.afterwards(() -> {
                     session.release(turn);
                     StanzaError refusal =
@@ -195,9 +194,9 @@ final class RosterRequests {
                     if (refusal == null) {
                         request.answer();
                         draft.onward().forEach(stanza -> switchboard.route(stanza, session));
-                    } else {
+                    } else if (!session.willResend()) {
                         request.refuse(refusal);
                     }
-                }));
+                })));
     }
 }

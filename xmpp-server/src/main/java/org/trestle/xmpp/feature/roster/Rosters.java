@@ -12,7 +12,9 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.Turns;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Unwritten;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -107,11 +109,26 @@ final class Rosters {
      * @return the draft that was made true, or was refused; never fails
      */
     CompletionStage<Draft> change(BareJid acting, @Nullable BareJid other, Plan plan) {
-        return actors.take(
-                acting, () -> contacts.take(other == null ? acting : other, () -> attempt(acting, other, plan, 1)));
+        return change(acting, other, plan, tables::commit);
     }
 
-    private CompletionStage<Draft> attempt(BareJid acting, @Nullable BareJid other, Plan plan, int number) {
+    /** The same for a stanza of a client. Neither the change nor a retry takes effect after the session has failed over. */
+    CompletionStage<Draft> change(ClientSession sender, @Nullable BareJid other, Plan plan) {
+        return change(sender.address().bareJid(), other, plan, change -> sender.commit(tables, change));
+    }
+
+    private interface Committer {
+        CompletionStage<Tables.Outcome> commit(Change change);
+    }
+
+    private CompletionStage<Draft> change(BareJid acting, @Nullable BareJid other, Plan plan, Committer committer) {
+        return actors.take(
+                acting,
+                () -> contacts.take(other == null ? acting : other, () -> attempt(acting, other, plan, committer, 1)));
+    }
+
+    private CompletionStage<Draft> attempt(
+            BareJid acting, @Nullable BareJid other, Plan plan, Committer committer, int number) {
         Row mine = tables.get(TABLE, acting.toString());
         Row theirs = other == null ? null : tables.get(TABLE, other.toString());
         Held held = mine == null ? NONE : held(acting, mine);
@@ -136,7 +153,7 @@ final class Rosters {
         Change built = change.build();
         return built.ops().isEmpty()
                 ? CompletableFuture.completedFuture(draft)
-                : commit(built, draft, () -> attempt(acting, other, plan, number + 1), number);
+                : commit(committer, built, draft, () -> attempt(acting, other, plan, committer, number + 1), number);
     }
 
     /** A row to be written, or why it must not be. */
@@ -192,9 +209,10 @@ final class Rosters {
         CompletionStage<Draft> attempt();
     }
 
-    private CompletionStage<Draft> commit(Change change, Draft draft, Again again, int number) {
+    private CompletionStage<Draft> commit(Committer committer, Change change, Draft draft, Again again, int number) {
         meters.change();
-        return tables.commit(change)
+        return committer
+                .commit(change)
                 .handle((outcome, failed) -> {
                     if (failed == null && outcome.applied()) {
                         return CompletableFuture.completedStage(draft);

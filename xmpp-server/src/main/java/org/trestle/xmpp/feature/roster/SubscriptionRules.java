@@ -128,17 +128,17 @@ final class SubscriptionRules implements PresenceRules {
         }
         Object turn = new Object();
         session.hold(turn);
-        rosters.change(account, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs))
+        session.until(rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs))
                 .whenComplete((draft, failed) -> session.afterwards(() -> {
                     session.release(turn);
                     StanzaError refusal =
                             failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
                     if (refusal == null) {
                         draft.onward().forEach(stanza -> switchboard.route(stanza, session));
-                    } else {
+                    } else if (!session.willResend()) {
                         refuse(session, stamped, refusal);
                     }
-                }));
+                })));
     }
 
     private static void refuse(ClientSession session, Presence sent, StanzaError why) {

@@ -3,6 +3,7 @@ package org.trestle.xmpp.feature.stanzaid;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjIntConsumer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -55,10 +56,22 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
 
     @Override
     public Message marked(Message message, BareJid account) {
+        return marked(message, account, ids::write);
+    }
+
+    @Override
+    public Message markedRepeatably(Message message, BareJid account, String sequence, int number) {
+        return marked(
+                message,
+                account,
+                (out, at) -> UnguessableIds.derive(sequence + " " + number, message.payload(), out, at));
+    }
+
+    private static Message marked(Message message, BareJid account, ObjIntConsumer<byte[]> id) {
         boolean taken = message.type() == Message.Type.NORMAL || message.type() == Message.Type.CHAT;
         return !taken || isMarked(message.content(), account)
                 ? message
-                : with(message, appended(message.content(), account));
+                : with(message, appended(message.content(), account, id));
     }
 
     private static Message with(Message message, Payload content) {
@@ -81,7 +94,7 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
         return by != null && account.equals(Jid.parse(by));
     }
 
-    private Payload appended(Payload content, BareJid account) {
+    private static Payload appended(Payload content, BareJid account, ObjIntConsumer<byte[]> id) {
         byte[] before = content.bytes();
         // A bare Jid has no character that would have to be escaped in an attribute.
         byte[] by = account.toString().getBytes(StandardCharsets.UTF_8);
@@ -89,7 +102,7 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
                 new byte[before.length + START.length + UnguessableIds.LENGTH + BY.length + by.length + END.length];
         int at = append(bytes, 0, before);
         at = append(bytes, at, START);
-        ids.write(bytes, at);
+        id.accept(bytes, at);
         at = append(bytes, at + UnguessableIds.LENGTH, BY);
         at = append(bytes, at, by);
         append(bytes, at, END);

@@ -1,7 +1,10 @@
 package org.trestle.xmpp.feature.stanzaid;
 
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.util.Base64;
 
 /** Ids of 96 random bits, in base64 for URLs. Random bytes are fetched for many at once, by each thread for itself. */
 final class UnguessableIds {
@@ -37,5 +40,16 @@ final class UnguessableIds {
             }
         }
         stock.used += BYTES;
+    }
+
+    /** Writes an ID that depends only on its inputs. It is as hard to guess as {@code secret}, and does not reveal it. */
+    static void derive(String secret, byte[] content, byte[] out, int at) {
+        try {
+            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+            sha256.update(secret.getBytes(StandardCharsets.UTF_8));
+            System.arraycopy(Base64.getUrlEncoder().encode(sha256.digest(content)), 0, out, at, LENGTH);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException("every Java runtime has SHA-256", impossible);
+        }
     }
 }

@@ -40,7 +40,7 @@ final class OfflineStoreTest {
         Element body =
                 Element.of("body", "jabber:client").text("y".repeat(SIZE)).build();
         Message message = Message.of(Message.Type.CHAT, Jid.of("alice@trestle.test/a"), account, body);
-        return store.add(account, Integer.toString(number), new OfflineMessage(message, Instant.EPOCH, false));
+        return store.add(account, Integer.toString(number), new OfflineMessage(message, Instant.EPOCH, false), null);
     }
 
     private static void kept(@Nullable CompletionStage<Tables.Outcome> answer) {

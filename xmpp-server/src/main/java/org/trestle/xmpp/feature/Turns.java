@@ -1,4 +1,4 @@
-package org.trestle.xmpp.feature.roster;
+package org.trestle.xmpp.feature;
 
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -7,11 +7,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.trestle.xmpp.jid.BareJid;
 
-/** What is done for one account on this node is done one after the other, in the order in which it came. Any thread. */
-final class Turns {
+/** Runs the asynchronous operations of each account one at a time, in the order of their arrival on this node. Thread-safe. */
+public final class Turns {
     private final Map<BareJid, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
-    <T> CompletionStage<T> take(BareJid account, Supplier<CompletionStage<T>> work) {
+    public <T> CompletionStage<T> take(BareJid account, Supplier<CompletionStage<T>> work) {
         CompletableFuture<T> turn = new CompletableFuture<>();
         CompletableFuture<?> before = last.put(account, turn);
         Runnable begin = () -> work.get().whenComplete((result, failed) -> {
