@@ -40,7 +40,7 @@ public final class ClientSession extends Endpoint {
     private static final CompletableFuture<Void> RESTORED = CompletableFuture.completedFuture(null);
 
     private final FullJid jid;
-    private final WebQuery query;
+    private volatile WebQuery query;
     private final Sessions sessions;
     private final OwnPresence own;
     private final Resumption resumption;
@@ -75,7 +75,7 @@ public final class ClientSession extends Endpoint {
         return jid;
     }
 
-    /** What the URL said that the session began with. Any thread. */
+    /** Returns the URL parameters and the verified token of the login; they move with the session. Thread-safe. */
     public WebQuery query() {
         return query;
     }
@@ -309,7 +309,7 @@ public final class ClientSession extends Endpoint {
                 resumption.taken().uncounted(),
                 rosterVersion,
                 greeted,
-                marks,
+                QueryMarks.add(marks, query),
                 own.last(),
                 own.directed());
     }
@@ -428,6 +428,7 @@ public final class ClientSession extends Endpoint {
         returnedAt = context().nanos();
         SessionState state = copy.state();
         marks.addAll(state.marks());
+        query = QueryMarks.resumed(QueryMarks.remove(marks), query);
         rosterVersion = state.roster();
         greeted = state.greeted();
         bound = true;
@@ -480,7 +481,13 @@ public final class ClientSession extends Endpoint {
         if (stream() instanceof NoStream) {
             returnedAt = context().nanos(); // The client resends now, however long ago the session moved here.
         }
-        return resumption.resume(other, acknowledged);
+        ResumeResult result = resumption.resume(other, acknowledged);
+        WebQuery resumed = QueryMarks.resumed(query, other.query());
+        if (result instanceof ResumeResult.Resumed && !resumed.equals(query)) {
+            query = resumed;
+            changed();
+        }
+        return result;
     }
 
     /** The count of stanzas that a client who comes too late may ask for; null when it could not have resumed. */

@@ -287,6 +287,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
         for (Binding binding : cluster.directory().bindings(before.key())) {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
+            } else if (binding.waiting() && binding.node().equals(cluster.self())) {
+                // The standby would take this session over later, and its queued stanzas would reach the next holder of
+                // the name.
+                giveBack(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
             }
         }
     }

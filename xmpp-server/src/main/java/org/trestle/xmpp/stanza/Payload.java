@@ -94,8 +94,11 @@ public final class Payload {
         return HOLDERS.decrementAndGet(this) == 0;
     }
 
-    /** The first element of this name, or null. */
+    /** Returns the first child element of this name, or null. Content without such a local name is not parsed. */
     public @Nullable Element child(String name, String namespace) {
+        if (!hasTag(name)) {
+            return null;
+        }
         for (Element element : elements()) {
             if (element.is(name, namespace)) {
                 return element;
@@ -104,28 +107,38 @@ public final class Payload {
         return null;
     }
 
-    /**
-     * Whether these ASCII characters are in it, in a row: a quick way to find out that an element of some name is not. Names
-     * cannot be escaped in XML, values of attributes can.
-     */
-    public boolean mentions(String ascii) {
-        int length = ascii.length();
-        char first = ascii.charAt(0);
-        for (int at = 0; at <= bytes.length - length; at++) {
-            if (bytes[at] == first && matches(ascii, at)) {
+    /** Whether there is a child element of this name. The usual spelling of a leading element needs no parsing. */
+    public boolean hasChild(String name, String namespace) {
+        TagScanner first = new TagScanner(bytes);
+        boolean plain = namespace.equals(Namespaces.CLIENT)
+                && bytes.length > name.length() + 1
+                && bytes[0] == '<'
+                && bytes[name.length() + 1] == '>'
+                && first.next()
+                && first.hasName(name);
+        return plain || child(name, namespace) != null;
+    }
+
+    /** Whether an element at any depth has this local name, which must be ASCII. */
+    private boolean hasTag(String name) {
+        TagScanner tags = new TagScanner(bytes);
+        while (tags.nextStartTag()) {
+            if (tags.hasName(name)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean matches(String ascii, int at) {
-        for (int i = 1; i < ascii.length(); i++) {
-            if (bytes[at + i] != ascii.charAt(i)) {
-                return false;
-            }
+    /** Returns this content followed by the elements. */
+    public Payload with(Element... more) {
+        if (more.length == 0) {
+            return this;
         }
-        return true;
+        byte[] added = XmlWriter.bytes(Arrays.asList(more), Namespaces.CLIENT);
+        byte[] all = Arrays.copyOf(bytes, bytes.length + added.length);
+        System.arraycopy(added, 0, all, bytes.length, added.length);
+        return new Payload(all);
     }
 
     /** The local name of the first element without parsing what is in it, or null when there is no element. */

@@ -109,7 +109,7 @@ final class HeirsInRoomsTest extends ThreeHeirs {
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/bob"), RoomPeople.x()));
         assertEquals(
                 List.of("1", "2"),
-                RoomScene.words(RoomScene.upTo(bob, each -> each.content().mentions("<subject"))));
+                RoomScene.words(RoomScene.upTo(bob, each -> each.content().xml().contains("<subject"))));
     }
 
     /** Her node was cut off, and said to her what her heir never heard of; then it reads in the log what others have said. */

@@ -346,7 +346,8 @@ final class JitsiLobbyTest {
         enter(carol, LOBBY, nick(carol));
         assertEquals(
                 List.of("one moment"),
-                RoomScene.words(RoomScene.upTo(carol, each -> each.content().mentions("<subject"))));
+                RoomScene.words(
+                        RoomScene.upTo(carol, each -> each.content().xml().contains("<subject"))));
         assertEquals(List.of("one moment"), RoomScene.words(RoomScene.archive(carol, LOBBY.toString(), "")));
         assertEquals(
                 List.of("it is me", "one moment"), RoomScene.words(RoomScene.archive(alice, LOBBY.toString(), "")));

@@ -218,7 +218,7 @@ final class QuorumLossTest extends ThreeHeirs {
                 null,
                 "get",
                 Element.of("query", "jabber:iq:roster").build()));
-        assertTrue(again.expectIq(Iq.Type.RESULT, "get").content().mentions("third"));
+        assertTrue(again.expectIq(Iq.Type.RESULT, "get").content().xml().contains("third"));
     }
 
     @Test

@@ -39,7 +39,7 @@ final class RoomArchiveTest extends RoomScene {
     private String found(String query) throws Exception {
         List<Stanza> all = archive(dave, ROOM, query);
         assertDone(last(all));
-        return String.join("", words(all)) + (last(all).content().mentions("complete='true'") ? "." : "");
+        return String.join("", words(all)) + (last(all).content().xml().contains("complete='true'") ? "." : "");
     }
 
     private void assertQueryRefused(Condition why, String query) throws Exception {

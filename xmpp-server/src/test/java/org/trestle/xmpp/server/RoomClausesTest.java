@@ -66,6 +66,7 @@ final class RoomClausesTest extends RoomScene {
         assertRefused(Condition.CONFLICT, set(alice, admin(eve.formatted("bob"))));
         assertDone(set(alice, admin(eve.formatted("eve") + "<item affiliation='member' nick='bob'/>")));
         assertHas("nick='eve'", get(alice, members));
+        assertDone(setting("getmemberlist", "member"));
         assertLacks("nick=", get(bob, members));
         assertRefused(Condition.CONFLICT, enter(dave, "e ve").expect());
         assertDone(set(alice, admin(eve.formatted(""))));
@@ -184,7 +185,7 @@ final class RoomClausesTest extends RoomScene {
         assertDone(setting("membersonly", "1"));
         assertDone(setting("roomsecret", "sesame"));
         assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
-        assertHas("<password>sesame<", reads(dave, "<invite from='alice@trestle.test'"));
+        assertHas("<password>sesame<", reads(dave, "<invite from='" + ROOM + "/alice'"));
         for (String each : List.of("admin", "outcast")) {
             assertDone(set(alice, admin("<item affiliation='" + each + "' jid='dave@trestle.test'/>")));
             assertEquals(List.of("101"), codes(dave.expect()));

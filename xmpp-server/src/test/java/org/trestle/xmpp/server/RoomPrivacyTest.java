@@ -23,7 +23,7 @@ final class RoomPrivacyTest extends RoomScene {
     /** The presences that he reads until what he says now comes back. */
     private List<String> seenBy(Peer who) throws Exception {
         sends(who, Message.Type.GROUPCHAT, ROOM, "<body>mark</body>");
-        return presences(upTo(who, each -> each.content().mentions("mark")));
+        return presences(upTo(who, each -> each.content().xml().contains("mark")));
     }
 
     private static List<String> presences(List<Stanza> all) {
@@ -74,7 +74,7 @@ final class RoomPrivacyTest extends RoomScene {
         String members = admin("<item affiliation='member'/>");
         assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
         assertRefused(Condition.FORBIDDEN, get(bob, members));
-        assertDone(get(dave, members));
+        assertRefused(Condition.FORBIDDEN, get(dave, members));
         assertHas("getmemberlist", get(alice, "<query xmlns='" + MUC + "#owner'/>"));
         assertDone(setting("getmemberlist", "participant"));
         assertHas("dave@", get(bob, members));

@@ -109,7 +109,7 @@ abstract class RoomScene {
 
     /** What he reads when he enters, the subject last. */
     static List<Stanza> enters(Peer who, String nick, Element... more) throws Exception {
-        return upTo(enter(who, nick, more), each -> each.content().mentions("<subject"));
+        return upTo(enter(who, nick, more), each -> each.content().xml().contains("<subject"));
     }
 
     /** The results of a query of the archive, and the answer. */

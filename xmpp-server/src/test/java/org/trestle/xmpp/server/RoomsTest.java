@@ -307,7 +307,7 @@ final class RoomsTest {
         bob.message(Message.Type.GROUPCHAT, ROOM, "hello").expectError(Condition.FORBIDDEN, ROOM);
         bob.send(Message.of(Message.Type.NORMAL, null, Jid.of(ROOM), request("muc#role", "participant")));
         Message asked = assertInstanceOf(Message.class, alice.expect());
-        assertTrue(asked.content().mentions(bob.jid.toString()));
+        assertTrue(asked.content().xml().contains(bob.jid.toString()));
         alice.send(Message.of(
                 Message.Type.NORMAL, null, Jid.of(ROOM), request("muc#request_allow", "true", "muc#roomnick", "bob")));
         assertEquals("participant", item(bob.expectPresence(Presence.Type.AVAILABLE, in("bob")), "role"));
@@ -439,7 +439,7 @@ final class RoomsTest {
                 read.children().stream()
                         .filter(each -> each.name().equals("occupant-id"))
                         .count());
-        assertFalse(read.content().mentions("carol's"));
+        assertFalse(read.content().xml().contains("carol's"));
     }
 
     /** People come into a crowd together, some moments after they asked: whoever has gone meanwhile is not left in it. */

@@ -39,13 +39,7 @@ final class CarbonRules {
 
     /** What the sender wants nobody else to have, and what is, or poses as, a copy already. */
     private static boolean isPrivate(Payload content) {
-        // Names are looked for as bytes first: hardly any message has one of these, and a name cannot be escaped.
-        if (!content.mentions("private")
-                && !content.mentions("no-copy")
-                && !content.mentions("sent")
-                && !content.mentions("received")) {
-            return false;
-        }
+
         return content.child("private", CarbonsFeature.NAMESPACE) != null
                 || content.child("no-copy", "urn:xmpp:hints") != null
                 || content.child("sent", CarbonsFeature.NAMESPACE) != null
@@ -56,7 +50,6 @@ final class CarbonRules {
     private static boolean isFromRoom(Message message, Direction direction) {
         return direction == Direction.RECEIVED
                 && message.from() instanceof FullJid
-                && message.content().mentions("muc#user")
                 && message.child("x", MUC_USER) != null
                 && !isInvitation(message);
     }

@@ -10,6 +10,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.CsiQueue;
 import org.trestle.xmpp.stanza.ChatStates;
+import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -23,6 +24,10 @@ final class WaitingPresence implements CsiQueue {
 
     /** Bytes of the presence that waits. */
     static final int MOST_BYTES = 256 * 1024;
+
+    private static final ElementFilter CHAT_STATE = new ElementFilter(
+            List.of("active", "composing", "paused", "inactive", "gone"),
+            element -> element.namespace().equals(ChatStates.NAMESPACE));
 
     private static final String CARBONS = "urn:xmpp:carbons:2";
 
@@ -77,7 +82,7 @@ final class WaitingPresence implements CsiQueue {
 
     /** Also the copy of one (XEP-0280). */
     private static boolean isChatState(Message message) {
-        if (message.type() == Message.Type.ERROR || !message.content().mentions("chatstates")) {
+        if (message.type() == Message.Type.ERROR || !CHAT_STATE.isIn(message.content())) {
             return false;
         }
         Element copied = copied(message);

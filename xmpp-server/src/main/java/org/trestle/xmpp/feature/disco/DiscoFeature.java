@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.Description;
 import org.trestle.xmpp.feature.Feature;
@@ -88,14 +89,22 @@ public final class DiscoFeature implements Feature {
 
     private static void accountInfo(FeatureContext context, IqRequest request) {
         Jid account = request.iq().to();
-        boolean admin = account != null && context.site().accounts().isAdmin(account.toString());
+        String type = accountType(context.site().accounts(), String.valueOf(account));
         answer(
                 request,
                 null,
                 new Description(
-                        List.of(new Description.Identity("account", admin ? "admin" : "registered", null)),
+                        List.of(new Description.Identity("account", type, null)),
                         new TreeSet<>(context.discovery().features(Scope.ACCOUNT)),
                         List.of()));
+    }
+
+    /** XEP-0175 5 requires the type {@code anonymous} for a user without an account. */
+    private static String accountType(Accounts accounts, String jid) {
+        if (accounts.isAnonymous(jid)) {
+            return "anonymous";
+        }
+        return accounts.isAdmin(jid) ? "admin" : "registered";
     }
 
     private static void accountItems(FeatureContext context, IqRequest request) {

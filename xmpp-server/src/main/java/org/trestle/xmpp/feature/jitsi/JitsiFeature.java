@@ -13,14 +13,17 @@ import org.trestle.xmpp.feature.Description;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
 import org.trestle.xmpp.feature.jitsi.token.TokenRules;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.RoomRules;
 import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.StanzaError;
 
 /** What Jitsi Meet wants from its server; of use where {@link Setups} has an installation. */
 public final class JitsiFeature implements Feature {
@@ -53,11 +56,8 @@ public final class JitsiFeature implements Feature {
         Meetings meetings = new Meetings(context, rooms, setups);
         services.forEach(each -> each.begin(meetings));
         rooms.rules(domain -> rules(setups, domain));
-        RoomRules tokens = new TokenRules(
-                tables,
-                context.site().cluster().directory(),
-                context.site().endpoints(),
-                domain -> subject(setups, domain));
+        TokenAccess tokens = new TokenAccess(context.site());
+        context.route().screen(new InstallationGuard(setups, services, rooms, tokens));
         ServiceDesk desk = new ServiceDesk(setups, rooms, services, context.switchboard());
         context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, desk)));
         context.needs(account -> setups.all().stream().anyMatch(each -> each.isHelper(account)));
@@ -85,19 +85,29 @@ public final class JitsiFeature implements Feature {
                 new Description(domain.identities(), features, domain.forms()).query(null));
     }
 
-    /** What the claim {@code sub} of a token names for these meetings. */
-    private static String subject(Setups setups, String at) {
-        Setup setup = setups.ofMeetings(at);
-        String tenant = setup == null ? "" : setup.tenant(at);
-        return setup == null || !tenant.isEmpty() ? tenant : setup.domain();
+    /** Returns the meeting that a room of the installation belongs to, or null. */
+    private TokenRules.@Nullable Meeting meeting(Setup setup, BareJid room) {
+        BareJid meeting = room;
+        for (JitsiService each : services) {
+            if (room.domain().equals(setup.service(each.label()))) {
+                meeting = each.meeting(room);
+            }
+        }
+        if (meeting == null || !setup.hasMeetings(meeting.domain())) {
+            return null;
+        }
+        String tenant = setup.tenant(meeting.domain());
+        return new TokenRules.Meeting(meeting, tenant.isEmpty() ? setup.domain() : tenant);
     }
 
     private Map<String, RoomRules> rules(
-            Setups setups, Tables tables, Rooms rooms, RoomRules tokens, ServiceDesk desk) {
+            Setups setups, Tables tables, Rooms rooms, TokenAccess access, ServiceDesk desk) {
         Map<String, RoomRules> all = new HashMap<>();
-        List<RoomRules> more = new ArrayList<>(List.of(tokens));
-        services.forEach(each -> more.add(each.inMeetings()));
         for (Setup setup : setups.all()) {
+            RoomRules tokens =
+                    new TokenRules(setup.domain(), setup::isHelper, room -> meeting(setup, room), access, rooms);
+            List<RoomRules> more = new ArrayList<>(List.of(tokens));
+            services.forEach(each -> more.add(each.inMeetings()));
             all.put(setup.rooms(), new MeetingRules(setup, tables, rooms, more, setup::isFocus));
             all.put(setup.breweries(), new BreweryRules(setup));
             for (JitsiService each : services) {
@@ -117,12 +127,17 @@ public final class JitsiFeature implements Feature {
         return all;
     }
 
-    /** What makes the rooms at the address of a service. Their names are not those in tokens. */
+    /** Returns the rules of the rooms at the address of a service. Their affiliations come from the meeting, not from tokens. */
     private List<RoomRules> beside(JitsiService service, RoomRules own, RoomRules tokens, ServiceDesk desk) {
         RoomRules common = new RoomRules() {
             @Override
-            public byte[] presence(Jid who, byte[] said) {
-                return tokens.presence(who, said);
+            public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
+                return tokens.naming(room, nick, who);
+            }
+
+            @Override
+            public byte[] presence(BareJid room, Jid who, byte[] said) {
+                return tokens.presence(room, who, said);
             }
 
             @Override
@@ -131,7 +146,7 @@ public final class JitsiFeature implements Feature {
                 return true;
             }
         };
-        List<RoomRules> all = new ArrayList<>(List.of(own, common));
+        List<RoomRules> all = new ArrayList<>(List.of(common, own));
         if (service.hasMeetings()) {
             services.forEach(each -> all.add(each.inMeetings()));
         }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
 
 /** One of the small services beside the rooms, the same for all installations. The documentation of the package says how to add one. */
 public interface JitsiService {
@@ -26,6 +27,11 @@ public interface JitsiService {
 
     /** What the rooms at its address add to the rules of meetings; null when there are none. */
     default @Nullable RoomRules ownRooms() {
+        return null;
+    }
+
+    /** Returns the meeting that a room at the address of this service belongs to, or null. */
+    default @Nullable BareJid meeting(BareJid room) {
         return null;
     }
 

@@ -1,7 +1,6 @@
 package org.trestle.xmpp.feature.jitsi;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,10 +128,19 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public byte[] presence(Jid who, byte[] said) {
+    public Payload withoutReserved(Stanza stanza) {
+        if (!(stanza instanceof Message message)) {
+            return JitsiReservedElements.IN_PRESENCE.removeFrom(stanza.content());
+        }
+        Payload content = JitsiReservedElements.IN_MESSAGE.removeFrom(message.content());
+        return Rooms.isSubjectChange(message) ? content : JitsiReservedElements.SUBJECT.removeFrom(content);
+    }
+
+    @Override
+    public byte[] presence(BareJid room, Jid who, byte[] said) {
         byte[] now = said;
         for (RoomRules each : more) {
-            now = each.presence(who, now);
+            now = each.presence(room, who, now);
         }
         return now;
     }
@@ -147,25 +155,16 @@ final class MeetingRules implements RoomRules {
         return isHelper(who.jid()) ? null : first(each -> each.asking(room, who, request));
     }
 
-    /** Newcomers read who has said it, also when he has gone. Clients believe this name, so nobody says it himself. */
+    /** Adds the sender's name, so that newcomers can read it in the history after the sender has left. */
     @Override
     public Message message(Occupant who, Message said) {
-        if (said.child("body", Namespaces.CLIENT) == null) {
+        String name = said.content().hasChild("body", Namespaces.CLIENT) ? Jitsi.name(who) : "";
+        if (name.isEmpty()) {
             return said;
         }
-        List<Element> content = new ArrayList<>(said.content().elements());
-        content.removeIf(each -> each.is("display-name", DISPLAY_NAME));
-        String name = Jitsi.name(who);
-        if (!name.isEmpty()) {
-            content.add(Element.of("display-name", DISPLAY_NAME).text(name).build());
-        }
-        return new Message(
-                said.type(),
-                said.to(),
-                said.from(),
-                said.id(),
-                said.lang(),
-                Payload.of(content.toArray(Element[]::new)));
+        Payload content = said.content()
+                .with(Element.of("display-name", DISPLAY_NAME).text(name).build());
+        return new Message(said.type(), said.to(), said.from(), said.id(), said.lang(), content);
     }
 
     @Override

@@ -48,9 +48,11 @@ final class ServiceDesk implements DomainService {
         return null;
     }
 
-    private boolean hasMeetings(String domain) {
-        JitsiService service = service(domain);
-        return service != null && service.hasMeetings();
+    /** Whether a room is a meeting or a breakout room of this installation. */
+    private boolean isMeeting(Setup setup, BareJid room) {
+        JitsiService service = service(room.domain());
+        return setup.equals(setups.ofMeetings(room.domain()))
+                || (service != null && service.hasMeetings() && setup.equals(setup(room.domain())));
     }
 
     @Override
@@ -108,17 +110,20 @@ final class ServiceDesk implements DomainService {
 
     /** The one that he names, else the one of his URL, else the one that he is in: a breakout room has another name. */
     private @Nullable BareJid room(@Nullable String named, Setup setup, Endpoint sender) {
-        if (named != null && Jid.parse(named) instanceof BareJid room && rooms.with(room, sender.id()) != null) {
+        if (named != null
+                && Jid.parse(named) instanceof BareJid room
+                && isMeeting(setup, room)
+                && rooms.with(room, sender.id()) != null) {
             return room;
         }
         if (sender instanceof ClientSession session && !session.query().room().isEmpty()) {
             BareJid room = setup.meeting(session.query().room(), session.query().prefix());
-            if (room != null && rooms.with(room, sender.id()) != null) {
+            if (room != null && isMeeting(setup, room) && rooms.with(room, sender.id()) != null) {
                 return room;
             }
         }
         return rooms.of(sender.id()).stream()
-                .filter(each -> setup.hasMeetings(each.domain()) || hasMeetings(each.domain()))
+                .filter(each -> isMeeting(setup, each))
                 .findFirst()
                 .orElse(null);
     }

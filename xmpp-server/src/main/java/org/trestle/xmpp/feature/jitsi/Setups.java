@@ -63,13 +63,14 @@ public final class Setups {
         return known.get(domain);
     }
 
-    /** Whose meetings are at this domain; null when it is nobody's. */
+    /** Returns the installation whose meetings are at this domain, or null. An installation precedes a tenant of the same name. */
     public @Nullable Setup ofMeetings(String domain) {
+        Setup found = null;
         for (Setup each : known.values()) {
-            if (each.hasMeetings(domain)) {
-                return each;
+            if (each.hasMeetings(domain) && (found == null || domain.equals(each.rooms()))) {
+                found = each;
             }
         }
-        return null;
+        return found;
     }
 }

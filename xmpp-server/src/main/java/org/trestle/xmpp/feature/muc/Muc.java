@@ -1,18 +1,14 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.Namespaces;
-import org.trestle.xmpp.xml.XmlWriter;
 
 /** The words of XEP-0045, and what is put into stanzas of a room. */
 final class Muc {
@@ -26,44 +22,16 @@ final class Muc {
 
     private Muc() {}
 
-    /** What is in a stanza without what only the room may say, and without the request to enter. */
+    /** Returns the content of a stanza to a room without the elements that only the room may add. */
     static byte[] cleaned(Stanza stanza) {
-        Payload content = stanza.content();
-        if (!content.mentions(NAMESPACE)
-                && !content.mentions("stanza-id")
-                && !content.mentions("occupant-id")
-                && !content.mentions(DELAY)
-                && !content.mentions("&#")) { // a namespace can be spelt with references
-
-            return content.bytes();
-        }
-        Jid room = stanza.to();
-        List<Element> kept = new ArrayList<>();
-        for (Element child : content.elements()) {
-            boolean own = child.is("x", NAMESPACE)
-                    || child.is("x", USER)
-                    || child.is("stanza-id", STANZA_ID)
-                    || child.is("occupant-id", OccupantIds.NAMESPACE)
-                    || (room != null && isOf(room, child));
-            if (!own) {
-                kept.add(child);
-            }
-        }
-        return Payload.of(kept.toArray(Element[]::new)).bytes();
+        return ReservedElements.ofRoom(Objects.requireNonNull(stanza.to()))
+                .removeFrom(stanza.content())
+                .bytes();
     }
 
-    /** Whether it says when the room has sent this. */
-    private static boolean isOf(Jid room, Element child) {
-        Jid by = child.is("delay", DELAY) ? Jid.parse(String.valueOf(child.attribute("from"))) : null;
-        return by != null && by.bare().equals(room.bare());
-    }
-
-    /** The content with these elements behind it. */
+    /** Returns the content followed by these elements. */
     static Payload with(byte[] content, Element... more) {
-        byte[] added = XmlWriter.bytes(Arrays.asList(more), Namespaces.CLIENT);
-        byte[] all = Arrays.copyOf(content, content.length + added.length);
-        System.arraycopy(added, 0, all, content.length, added.length);
-        return Payload.of(all);
+        return Payload.of(content).with(more);
     }
 
     /** When the room got it; {@code at} in ms. */

@@ -16,7 +16,13 @@ record Privacy(String whispers, List<String> shown, List<String> listers) {
     static final List<String> WHISPERS = List.of("anyone", "participants", "moderators", "none");
     static final List<String> ROLES = List.of("moderator", "participant", "visitor");
     static final List<String> LISTERS = List.of("moderator", "participant", "visitor", "member");
-    static final Privacy DEFAULT = new Privacy("anyone", ROLES, List.of("member"));
+    static final Privacy DEFAULT = new Privacy("anyone", ROLES, List.of());
+
+    /**
+     * Earlier releases stored this list as their default, which disclosed JIDs against XEP-0045 5.2.1. It is read as an empty
+     * list. An owner's choice of the same value is stored with the word repeated, which earlier releases also understand.
+     */
+    private static final List<String> FORMER_DEFAULT = List.of("member");
 
     boolean letsWhisper(Role role) {
         return switch (whispers) {
@@ -38,11 +44,19 @@ record Privacy(String whispers, List<String> shown, List<String> listers) {
     void write(DataOutputStream out) throws IOException {
         out.writeUTF(whispers);
         out.writeUTF(String.join(" ", shown));
-        out.writeUTF(String.join(" ", listers));
+        out.writeUTF(listers.equals(FORMER_DEFAULT) ? "member member" : String.join(" ", listers));
     }
 
     static Privacy read(DataInputStream in) throws IOException {
-        return new Privacy(in.readUTF(), words(in.readUTF()), words(in.readUTF()));
+        String whispers = in.readUTF();
+        List<String> shown = words(in.readUTF());
+        List<String> listers = words(in.readUTF());
+        return new Privacy(
+                whispers,
+                shown,
+                listers.equals(FORMER_DEFAULT)
+                        ? List.of()
+                        : listers.stream().distinct().toList());
     }
 
     private static List<String> words(String all) {

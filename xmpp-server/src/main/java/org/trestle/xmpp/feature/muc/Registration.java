@@ -15,8 +15,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Becoming a member of one's own accord, with a name that is one's own from then on (XEP-0045 7.10). Where only members get in, those
- * who run the room are asked first (9.9).
+ * Registration with a room, which makes a user a member with a reserved nickname (XEP-0045 7.10). The administrators are
+ * asked first (9.9) if membership would give the user access or a voice.
  */
 final class Registration {
     static final String NAMESPACE = "jabber:iq:register";
@@ -41,6 +41,10 @@ final class Registration {
                 book.rules(live).areMeetings(), Condition.SERVICE_UNAVAILABLE, "a meeting has no members to register");
         Refused.when(
                 room.affiliation(asker) == Affiliation.OUTCAST, Condition.NOT_ALLOWED, "you are banned from this room");
+        Refused.when(
+                room.locked() && room.affiliation(asker) != Affiliation.OWNER,
+                Condition.ITEM_NOT_FOUND,
+                "this room is not open yet; its owner has to configure it first");
         return room;
     }
 
@@ -75,8 +79,18 @@ final class Registration {
         Element x = query.child("x", DataForm.NAMESPACE);
         DataForm form = Refused.without(
                 x == null ? null : DataForm.read(x), Condition.BAD_REQUEST, "this needs the room's form");
+        RoomConfig config = room.config();
+        boolean member = room.affiliation(asker).atLeast(Affiliation.MEMBER);
+        List<Role> roles = live.occupants().stream()
+                .filter(each -> each.jid().bare().equals(asker.bare()))
+                .map(Occupant::role)
+                .toList();
+        Refused.when(
+                !member && !config.membersOnly() && !config.password().isEmpty() && roles.isEmpty(),
+                Condition.NOT_AUTHORIZED,
+                "this room has a password; enter the room before you register");
         String name = name(live, asker, form);
-        if (!room.config().membersOnly() || room.affiliation(asker).atLeast(Affiliation.MEMBER)) {
+        if (member || !(config.membersOnly() || config.moderated() || roles.contains(Role.VISITOR))) {
             return register(live, room, asker, name);
         }
         // The words are for clients without forms, and make it a message that waits for who is away.

@@ -63,7 +63,7 @@ final class RoomEntry {
     }
 
     private byte[] said(LiveRoom live, Presence presence) {
-        return book.rules(live).presence(RoomRequests.from(presence), Muc.cleaned(presence));
+        return book.rules(live).presence(live.address(), RoomRequests.from(presence), Muc.cleaned(presence));
     }
 
     private Change enter(LiveRoom live, Presence presence, String session, String nick, @Nullable Element x, long now)

@@ -121,13 +121,19 @@ final class RoomInfo {
     }
 
     /** Who is in it: for those who are, too, and for all where everybody may come in. */
-    static Element occupants(LiveRoom live, String session) throws Refused {
+    static Element occupants(LiveRoom live, RoomRules rules, String session) throws Refused {
         RoomConfig config = RoomEntry.room(live).config();
         Element.Builder query = Element.of("query", ITEMS);
         boolean open =
                 config.listed() && !config.membersOnly() && config.password().isEmpty();
-        if (open || live.with(session) != null) {
-            for (Occupant each : live.names().stream().filter(live::shows).toList()) {
+        Occupant asker = live.with(session);
+        if (open || asker != null) {
+            for (Occupant each : live.names().stream()
+                    .filter(live::shows)
+                    .filter(other -> asker == null
+                            || other.nick().equals(asker.nick())
+                            || rules.sees(live.address(), asker.jid(), other.jid()))
+                    .toList()) {
                 query.child(Element.of("item", ITEMS)
                         .attribute("jid", live.of(each.nick()).toString())
                         .build());

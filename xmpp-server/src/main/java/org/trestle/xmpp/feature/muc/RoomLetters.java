@@ -3,10 +3,14 @@ package org.trestle.xmpp.feature.muc;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.ReservedElements;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** What a room writes to people who are not in it (XEP-0045 7.8.2, 9.5, status 101). */
@@ -52,9 +56,7 @@ final class RoomLetters {
     }
 
     Message invitation(LiveRoom live, Room room, Jid from, Element invite, Jid to) {
-        Element.Builder forwarded =
-                Element.of("invite", Muc.USER).attribute("from", from.bare().toString());
-        invite.children().forEach(forwarded::child);
+        Element.Builder forwarded = forwarded(live, invite, visibleAddress(live, room, from, to));
         Element.Builder x = Element.of("x", Muc.USER).child(forwarded.build());
         String password =
                 room.config().password().isEmpty() ? null : room.config().password();
@@ -64,5 +66,47 @@ final class RoomLetters {
         List<Element> content = new ArrayList<>(List.of(x.build()));
         book.extensions().forEach(each -> content.addAll(each.invitation(live.address(), invite, password)));
         return Message.of(Message.Type.NORMAL, live.address(), to, content.toArray(Element[]::new));
+    }
+
+    /** Returns the refusal of an invitation for the inviter, who must be an occupant (XEP-0045 7.8.2). */
+    Optional<Message> decline(LiveRoom live, Room room, Jid from, Element decline) throws Refused {
+        Jid to = Refused.without(
+                Jid.parse(String.valueOf(decline.attribute("to"))),
+                Condition.JID_MALFORMED,
+                "a refusal needs the address of the inviter");
+        boolean byNickname = to.bare().equals(live.address());
+        return live.occupants().stream()
+                .filter(each -> byNickname
+                        ? each.nick().equals(to.resource()) && room.admits(from)
+                        : each.jid().bare().equals(to.bare()))
+                .findFirst()
+                .map(inviter -> {
+                    // The inviter knows this JID. The occupant JID would link it to a nickname.
+                    Element x = Element.of("x", Muc.USER)
+                            .child(forwarded(live, decline, from.bare()).build())
+                            .build();
+                    return Message.of(Message.Type.NORMAL, live.address(), byNickname ? inviter.jid() : to, x);
+                });
+    }
+
+    /** Returns the real JID if the recipient may know it, and otherwise the occupant JID or, failing that, the room's. */
+    private static Jid visibleAddress(LiveRoom live, Room room, Jid user, Jid recipient) {
+        if (room.config().open() || room.affiliation(recipient).atLeast(Affiliation.ADMIN)) {
+            return user.bare();
+        }
+        for (Occupant each : live.occupants()) {
+            if (each.jid().bare().equals(user.bare())) {
+                return live.of(each.nick());
+            }
+        }
+        return live.address();
+    }
+
+    /** Copies an invitation or a refusal without the elements that only the room may add. */
+    private static Element.Builder forwarded(LiveRoom live, Element original, Jid from) {
+        Element.Builder forwarded = Element.of(original.name(), Muc.USER).attribute("from", from.toString());
+        ElementFilter reserved = ReservedElements.ofRoom(live.address());
+        original.children().stream().filter(child -> !reserved.isIn(child)).forEach(forwarded::child);
+        return forwarded;
     }
 }

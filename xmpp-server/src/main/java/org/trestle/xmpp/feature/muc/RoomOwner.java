@@ -50,7 +50,9 @@ final class RoomOwner {
         if (destroy != null) {
             Element.Builder more = Element.of("destroy", Muc.USER).attribute("jid", destroy.attribute("jid"));
             for (Element child : destroy.children()) {
-                more.child(child.name(), child.text());
+                if (child.name().equals("reason") || child.name().equals("password")) {
+                    more.child(child.name(), child.text());
+                }
             }
             return entry.destroy(live, room, more.build());
         }

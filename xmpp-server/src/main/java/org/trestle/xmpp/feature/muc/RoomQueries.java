@@ -12,9 +12,11 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /** Requests to the service, to a room, and from one occupant to another. */
 final class RoomQueries {
@@ -91,7 +93,7 @@ final class RoomQueries {
                             ? RoomInfo.room(live, book.rules(live), book.extensions())
                             : RoomInfo.node(node, names.of(live.address(), asker)));
         } else if (get && request.is("query", RoomInfo.ITEMS)) {
-            answer(iq, sender, RoomInfo.occupants(live, sender.id()));
+            answer(iq, sender, RoomInfo.occupants(live, book.rules(live), sender.id()));
         } else if (get && request.is("ping", PING)) {
             RoomEntry.room(live);
             answer(iq, sender);
@@ -154,7 +156,8 @@ final class RoomQueries {
     private void between(Iq iq, FullJid to, Endpoint sender) throws Refused {
         LiveRoom live = book.at(to.bareJid());
         Occupant own = live.with(sender.id());
-        boolean asksWhat = iq.content().mentions("http://jabber.org/protocol/disco#");
+        boolean asksWhat =
+                iq.content().hasChild("query", RoomInfo.INFO) || iq.content().hasChild("query", RoomInfo.ITEMS);
         Refused.when(own == null && asksWhat, Condition.BAD_REQUEST, "only those in a room see what the others are");
         if (own == null) {
             throw new Refused(RoomEntry.notHere());
@@ -173,9 +176,25 @@ final class RoomQueries {
         if (iq.isRequest()) {
             Refused.because(book.rules(live).asking(live.address(), own, iq));
         }
-        Iq passed = iq.withFrom(live.of(own.nick())).withTo(receiver.jid());
+        Iq passed = withoutReporter(iq).withFrom(live.of(own.nick())).withTo(receiver.jid());
         switchboard.route(
                 iq.isRequest() ? marked(passed, own) : toAsker(passed, live.sessions(receiver.nick())), sender);
+    }
+
+    /** The attribute {@code by} of an error (RFC 6120 8.3.2) would disclose the real JID of the occupant who answers. */
+    private static Iq withoutReporter(Iq iq) {
+        Element error = iq.isError() ? iq.child("error", Namespaces.CLIENT) : null;
+        if (error == null || error.attribute("by") == null) {
+            return iq;
+        }
+        Element.Builder bare = Element.of("error", Namespaces.CLIENT).attribute("type", error.attribute("type"));
+        for (Condition condition : Condition.values()) {
+            if (error.child(condition.elementName(), Namespaces.STANZA_ERRORS) != null) {
+                bare.child(Element.of(condition.elementName(), Namespaces.STANZA_ERRORS)
+                        .build());
+            }
+        }
+        return new Iq(iq.type(), iq.to(), iq.from(), iq.id(), iq.lang(), Payload.of(bare.build()));
     }
 
     /** The answer comes to a name: the id tells for which of its sessions, unless that is the first. */

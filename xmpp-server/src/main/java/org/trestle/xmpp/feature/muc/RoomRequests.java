@@ -18,6 +18,7 @@ import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -85,15 +86,37 @@ final class RoomRequests {
         }
         try {
             if (stanza instanceof Presence presence) {
-                presence(presence, to, sender);
+                presence(
+                        new Presence(
+                                presence.type(),
+                                presence.to(),
+                                presence.from(),
+                                presence.id(),
+                                presence.lang(),
+                                permitted(stanza, to)),
+                        to,
+                        sender);
             } else if (stanza instanceof Message message) {
-                message(message, to, sender);
+                message(
+                        new Message(
+                                message.type(),
+                                message.to(),
+                                message.from(),
+                                message.id(),
+                                message.lang(),
+                                permitted(stanza, to)),
+                        to,
+                        sender);
             } else {
                 work.inOrder(stanza, sender, () -> queries.take((Iq) stanza, to, sender));
             }
         } catch (Refused refused) {
             work.refuse(stanza, sender, refused);
         }
+    }
+
+    private Payload permitted(Stanza stanza, Jid to) {
+        return to.local() == null ? stanza.content() : book.rules(to.domain()).withoutReserved(stanza);
     }
 
     private long now() {

@@ -9,6 +9,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -73,8 +74,13 @@ public interface RoomRules {
         return why;
     }
 
-    /** What somebody says of himself with his presence, and what the server knows better. */
-    default byte[] presence(Jid who, byte[] said) {
+    /** Returns the content of a message or presence for a room without the elements that these rules reserve for the server. */
+    default Payload withoutReserved(Stanza stanza) {
+        return stanza.content();
+    }
+
+    /** Returns the content of an occupant's presence with the elements that the server adds. */
+    default byte[] presence(BareJid room, Jid who, byte[] said) {
         return said;
     }
 

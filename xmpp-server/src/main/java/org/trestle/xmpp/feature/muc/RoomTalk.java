@@ -84,17 +84,15 @@ final class RoomTalk {
      * (XEP-0334).
      */
     private static boolean isRead(Payload content) {
-        boolean hints = content.mentions(HINTS);
-        return (!hints || content.child("no-store", HINTS) == null)
-                && (content.mentions("<body")
-                        || content.mentions("urn:xmpp:eme:0")
-                        || (hints && content.child("store", HINTS) != null));
+        return !content.hasChild("no-store", HINTS)
+                && (content.hasChild("body", Namespaces.CLIENT)
+                        || content.hasChild("encryption", "urn:xmpp:eme:0")
+                        || content.hasChild("store", HINTS));
     }
 
     /** XEP-0045 8.1: a subject, and nothing else that is to be read. */
     static boolean isSubject(Message message) {
-        return message.content().mentions("<subject")
-                && message.child("subject", Namespaces.CLIENT) != null
+        return message.child("subject", Namespaces.CLIENT) != null
                 && message.child("body", Namespaces.CLIENT) == null
                 && message.child("thread", Namespaces.CLIENT) == null;
     }
@@ -132,7 +130,7 @@ final class RoomTalk {
         Room room = RoomEntry.room(live);
         Element declined = x.child("decline", Muc.USER);
         if (declined != null) {
-            decline(live, message, declined, afterwards);
+            letters.decline(live, room, RoomRequests.from(message), declined).ifPresent(afterwards::add);
             return null;
         }
         Jid from = RoomRequests.from(message);
@@ -170,24 +168,5 @@ final class RoomTalk {
             book.tell(change, live, said);
         }
         return more || !said.isEmpty() ? change.build() : null;
-    }
-
-    private static void decline(LiveRoom live, Message message, Element declined, List<Message> afterwards)
-            throws Refused {
-        Jid from = message.from();
-        Jid to = Jid.parse(String.valueOf(declined.attribute("to")));
-        Refused.when(to == null || from == null, Condition.JID_MALFORMED, "a refusal needs the address of who invited");
-        boolean invited = live.occupants().stream()
-                .anyMatch(each -> to != null && each.jid().bare().equals(to.bare()));
-        if (from != null && to != null && invited) {
-            Element.Builder forwarded = Element.of("decline", Muc.USER)
-                    .attribute("from", from.bare().toString());
-            declined.children().forEach(forwarded::child);
-            afterwards.add(Message.of(
-                    Message.Type.NORMAL,
-                    live.address(),
-                    to,
-                    Element.of("x", Muc.USER).child(forwarded.build()).build()));
-        }
     }
 }

@@ -14,6 +14,7 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -86,6 +87,13 @@ public final class Rooms {
     /** Those that this session is in. */
     public List<BareJid> of(String session) {
         return book.roomsOf(session).stream().map(LiveRoom::address).toList();
+    }
+
+    /** Whether a room treats this message as a request to change its subject (XEP-0045 8.1). */
+    public static boolean isSubjectChange(Message message) {
+        return message.type() == Message.Type.GROUPCHAT
+                && message.to() instanceof BareJid
+                && RoomTalk.isSubject(message);
     }
 
     /** Whether others wait until somebody lets them in. */

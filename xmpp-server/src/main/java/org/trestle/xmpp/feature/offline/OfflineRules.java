@@ -23,7 +23,7 @@ final class OfflineRules {
         if (ChatStates.areAll(message.children())) {
             return Verdict.FORGET;
         }
-        boolean unwanted = message.content().mentions("no-store") && message.child("no-store", HINTS) != null;
+        boolean unwanted = message.child("no-store", HINTS) != null;
         return unwanted || message.payload().length > OfflineLimits.BIGGEST ? Verdict.REFUSE : Verdict.KEEP;
     }
 }

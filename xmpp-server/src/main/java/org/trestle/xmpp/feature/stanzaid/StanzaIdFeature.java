@@ -1,8 +1,6 @@
 package org.trestle.xmpp.feature.stanzaid;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.ObjIntConsumer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -13,14 +11,13 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.Namespaces;
-import org.trestle.xmpp.xml.XmlWriter;
 
 /**
  * XEP-0359: a normal or chat message that an account may get to see more than once gets an id by that account, the same for
  * all its resources, for copies and for the offline store. The id is appended to the bytes of the message; only one that
- * mentions an id already is parsed.
+ * already has an ID is parsed.
  */
 public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
     static final String NAMESPACE = "urn:xmpp:sid:0";
@@ -43,15 +40,11 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
         context.route().stamp(this);
     }
 
-    /** What says that it is an id by this account is not (XEP-0359 5.2); ids by others stay. */
+    /** Removes IDs that claim to be by this account (XEP-0359 5.2), and the other elements that only its server adds. */
     @Override
     public Message cleaned(Message message, BareJid account) {
-        if (!isMarked(message.content(), account)) {
-            return message;
-        }
-        List<Element> kept = new ArrayList<>(message.children());
-        kept.removeIf(element -> isId(element, account));
-        return with(message, Payload.of(XmlWriter.bytes(kept, Namespaces.CLIENT)));
+        Payload content = ReservedElements.ofAccount(account).removeFrom(message.content());
+        return content.equals(message.content()) ? message : with(message, content);
     }
 
     @Override
@@ -79,7 +72,7 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
     }
 
     private static boolean isMarked(Payload content, BareJid account) {
-        if (content.mentions("stanza-id")) {
+        if (content.hasChild("stanza-id", NAMESPACE)) {
             for (Element element : content.elements()) {
                 if (isId(element, account)) {
                     return true;

@@ -84,6 +84,11 @@ public final class Breakout implements JitsiService {
         return beside == null ? null : setup.meeting(beside);
     }
 
+    @Override
+    public @Nullable BareJid meeting(BareJid room) {
+        return main(room);
+    }
+
     Family family(BareJid main) {
         return Family.of(data().get(main));
     }

@@ -70,8 +70,8 @@ public final class Lobby implements JitsiService {
     }
 
     /** The meeting that a lobby belongs to; null when this is no lobby. */
-    @Nullable
-    BareJid meeting(BareJid lobby) {
+    @Override
+    public @Nullable BareJid meeting(BareJid lobby) {
         Setup setup = meetings().setup(lobby);
         return setup != null && lobby.domain().equals(setup.service(label())) ? setup.meeting(lobby) : null;
     }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.xml.Namespaces;
 record Claims(String room, String tenant, Map<?, ?> context) {
     static final String ROOM = "room";
     static final String PERMISSIONS = "permissions";
-    private static final String JITSI = "http://jitsi.org/jitmeet";
+    static final String JITSI = "http://jitsi.org/jitmeet";
     private static final String NAME = "[A-Za-z_][A-Za-z0-9_-]*";
     private static final String ANY = "*";
 

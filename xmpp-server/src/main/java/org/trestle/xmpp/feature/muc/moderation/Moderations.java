@@ -12,6 +12,7 @@ import org.trestle.xmpp.feature.muc.Role;
 import org.trestle.xmpp.feature.muc.RoomExtension;
 import org.trestle.xmpp.feature.muc.RoomQuery;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
@@ -27,6 +28,11 @@ record Moderations(Timers timers) implements RoomExtension {
     private static final String FASTEN = "urn:xmpp:fasten:0";
     private static final int REASON_CHARS = 1000;
 
+    private static final ElementFilter MODERATION = new ElementFilter(
+            List.of("moderate", "moderated"),
+            element ->
+                    element.namespace().equals(MODERATE) || element.namespace().equals(OLD_MODERATE));
+
     @Override
     public List<String> features() {
         return List.of(MODERATE, OLD_MODERATE);
@@ -36,16 +42,9 @@ record Moderations(Timers timers) implements RoomExtension {
     @Override
     public void screen(Message message) throws Refused {
         Refused.when(
-                message.content().mentions("moderate") && moderates(message.children()),
+                MODERATION.isIn(message.content()),
                 Condition.FORBIDDEN,
                 "only the room says that a message was moderated");
-    }
-
-    private static boolean moderates(List<Element> elements) {
-        return elements.stream()
-                .anyMatch(each -> each.namespace().equals(MODERATE)
-                        || each.namespace().equals(OLD_MODERATE)
-                        || moderates(each.children()));
     }
 
     @Override

@@ -1,0 +1,69 @@
+package org.trestle.xmpp.feature.jitsi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
+import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Keeps outsiders away from all addresses of an installation that requires tokens: its rooms, its services, its focus
+ * and the accounts of its helpers. The rules of the rooms apply the same check to a request to enter.
+ */
+record InstallationGuard(Setups setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
+        implements RouteHooks.Screen {
+    private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccess.TOKEN_REQUIRED);
+
+    @Override
+    public RouteHooks.@Nullable Refusal screen(Stanza stanza, @Nullable Source source) {
+        Jid to = stanza.to();
+        Jid from = stanza.from();
+        if (!(source instanceof ClientSession session) || to == null || from == null) {
+            return null;
+        }
+        Setup setup = installationOf(to);
+        // A stanza with another sender is being forwarded by a room or the focus alias, and has been checked before.
+        if (setup == null
+                || !from.bare().equals(session.address().bare())
+                || (stanza instanceof Presence && !setup.isHelper(to))) {
+            return null;
+        }
+        return setup.isHelper(from) || access.admits(setup.domain(), session) || isInCall(setup, session, to)
+                ? null
+                : REFUSAL;
+    }
+
+    private @Nullable Setup installationOf(Jid to) {
+        String domain = to.domain();
+        for (Setup setup : setups.all()) {
+            // Most stanzas end here: every address of an installation is below its domain.
+            if (domain.length() > setup.domain().length() && domain.endsWith(setup.domain()) && owns(setup, to)) {
+                return setup;
+            }
+        }
+        return null;
+    }
+
+    private boolean owns(Setup setup, Jid to) {
+        String domain = to.domain();
+        return setup.equals(setups.ofMeetings(domain))
+                || domain.equals(setup.breweries())
+                || domain.equals(setup.alias())
+                || setup.isHelper(to)
+                || services.stream().anyMatch(service -> domain.equals(setup.service(service.label())));
+    }
+
+    /** A call that was in progress when the operator enabled tokens continues, but its participants reach no other room. */
+    private boolean isInCall(Setup setup, ClientSession session, Jid to) {
+        if (to.bare() instanceof BareJid room && !setup.isHelper(to)) {
+            return rooms.with(room, session.id()) != null;
+        }
+        return rooms.of(session.id()).stream().anyMatch(joined -> owns(setup, joined));
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.xmpp.feature.jitsi;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.ElementFilter;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * The elements that Jitsi's client believes to come from the server. The client selects them by local name, or by an
+ * {@code xmlns} attribute in any namespace, so these filters ignore namespaces.
+ */
+final class JitsiReservedElements {
+    /** The values of {@code type} in the JSON messages that only the server sends. */
+    private static final Set<String> SERVER_TYPES = Set.of(
+            "lobby-notify",
+            "av_moderation",
+            "breakout_rooms",
+            "file-sharing",
+            "polls",
+            "room_metadata",
+            "speakerstats",
+            "visitors");
+
+    private static final Set<String> MUC_USER_CHILDREN = Set.of("item", "status", "destroy");
+
+    static final ElementFilter IN_PRESENCE = new ElementFilter(
+            List.of("identity", "permissions", "flip_device", "ignore", "x"),
+            element -> !element.name().equals("x")
+                    || element.children().stream().anyMatch(child -> MUC_USER_CHILDREN.contains(child.name())));
+
+    static final ElementFilter IN_MESSAGE = new ElementFilter(
+            List.of("display-name", "delay", "json-message"),
+            element -> !element.name().equals("json-message") || posesAsServer(element));
+
+    /** The client takes a subject from any message, not only from one that the room has accepted as a subject change. */
+    static final ElementFilter SUBJECT = new ElementFilter(List.of("subject"), element -> true);
+
+    private JitsiReservedElements() {}
+
+    /** Some clients resolve entities a second time before they parse the JSON, so both readings are checked. */
+    private static boolean posesAsServer(Element message) {
+        String text = message.text();
+        String resolved = text.replace("&quot;", "\"")
+                .replace("&apos;", "'")
+                .replace("&lt;", "<")
+                .replace("&gt;", ">")
+                .replace("&amp;", "&");
+        return message.firstChild() != null
+                || !isOfParticipant(resolved)
+                || (!resolved.equals(text) && text.contains("\"") && !isOfParticipant(text));
+    }
+
+    private static boolean isOfParticipant(String json) {
+        Map<String, @Nullable Object> object = Json.read(json);
+        return object != null && !SERVER_TYPES.contains(String.valueOf(object.get("type")));
+    }
+}

@@ -1,0 +1,63 @@
+package org.trestle.xmpp.feature.jitsi.token;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/**
+ * Decides which users may use an installation that requires tokens. An installation is identified by its login domain.
+ * The answers are valid only on the node of the user's session, which holds the token. Thread-safe.
+ */
+public record TokenAccess(FeatureSite site) {
+    public static final StanzaError TOKEN_REQUIRED = StanzaError.of(
+            StanzaError.Condition.NOT_ALLOWED, "these meetings require a token; log in to their domain with one");
+
+    /**
+     * Whether a session is a user of the installation: it has logged in there with a token or a password, or it is a
+     * guest whom the operator has allowed. An installation without tokens admits everybody.
+     */
+    public boolean admits(String installation, ClientSession session) {
+        TokenTerms terms = terms(installation);
+        Jid user = session.address();
+        if (terms == null || user.domain().equals("guest." + installation)) {
+            return true;
+        }
+        return user.domain().equals(installation)
+                && (terms.guests()
+                        || !session.query().token().isEmpty()
+                        || !site.accounts().isAnonymous(user.bare().toString()));
+    }
+
+    /** The same for a JID. Call bridges are admitted, because the operator has authorized them for every domain. */
+    boolean admits(String installation, Jid user) {
+        ClientSession session = session(user);
+        return session != null
+                ? admits(installation, session)
+                : terms(installation) == null || site.cluster().directory().active(user.domain()) != null;
+    }
+
+    /** Returns the claims of the user's token if this installation has verified it, and otherwise null. */
+    @Nullable
+    Claims claims(String installation, Jid user) {
+        ClientSession session = user.domain().equals(installation) ? session(user) : null;
+        return session == null ? null : Claims.of(session.query().token());
+    }
+
+    @Nullable
+    TokenTerms terms(String installation) {
+        return TokenTerms.of(site.cluster().tables(), installation);
+    }
+
+    private @Nullable ClientSession session(Jid user) {
+        Binding binding = user instanceof FullJid full
+                ? site.cluster().directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        return binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session
+                ? session
+                : null;
+    }
+}

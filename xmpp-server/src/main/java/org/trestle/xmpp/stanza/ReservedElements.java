@@ -1,0 +1,84 @@
+package org.trestle.xmpp.stanza;
+
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+
+/** The elements that recipients trust because only the server or a room adds them. A sender's own are removed. */
+public final class ReservedElements {
+    private static final String STANZA_ID = "urn:xmpp:sid:0";
+
+    private static final List<String> ACCOUNT_NAMES = List.of("stanza-id", "delay", "x", "sent", "received");
+
+    private static final List<String> ROOM_NAMES = List.of(
+            "stanza-id",
+            "delay",
+            "x",
+            "sent",
+            "received",
+            "result",
+            "occupant-id",
+            "retracted",
+            "item",
+            "status",
+            "actor",
+            "destroy",
+            "invite",
+            "decline",
+            "password");
+
+    private static final Set<String> ROOM_NAMESPACES = Set.of(
+            "http://jabber.org/protocol/muc",
+            "http://jabber.org/protocol/muc#user",
+            STANZA_ID,
+            "urn:xmpp:occupant-id:0",
+            "urn:xmpp:mam:2",
+            "urn:xmpp:message-retract:0",
+            "urn:xmpp:message-retract:1");
+
+    private ReservedElements() {}
+
+    /** Matches the account's own stanza IDs (XEP-0359), its server's delay stamps (XEP-0203) and carbons (XEP-0280). */
+    public static ElementFilter ofAccount(Jid account) {
+        return new ElementFilter(
+                ACCOUNT_NAMES,
+                element -> isCarbon(element)
+                        || (element.is("stanza-id", STANZA_ID) && account.equals(jid(element, "by")))
+                        || (isDelay(element) && isServerOf(account, jid(element, "from"))));
+    }
+
+    /** Matches what a room adds to the stanzas of its occupants, and the request to enter. */
+    public static ElementFilter ofRoom(Jid room) {
+        return new ElementFilter(
+                ROOM_NAMES,
+                element -> ROOM_NAMESPACES.contains(element.namespace())
+                        || isCarbon(element)
+                        || (isDelay(element) && mayPassForRoom(room, jid(element, "from"))));
+    }
+
+    /** Clients attribute a delay stamp without a valid sender to the room. */
+    private static boolean mayPassForRoom(Jid room, @Nullable Jid from) {
+        return from == null || from.local() == null || from.bare().equals(room.bare());
+    }
+
+    private static boolean isServerOf(Jid account, @Nullable Jid from) {
+        return from != null && from.local() == null && from.domain().equals(account.domain());
+    }
+
+    /** An empty wrapper carries no message, and only prevents copying. */
+    private static boolean isCarbon(Element element) {
+        return element.namespace().equals("urn:xmpp:carbons:2") && element.firstChild() != null;
+    }
+
+    /** XEP-0203, and XEP-0091, which it replaces. */
+    private static boolean isDelay(Element element) {
+        return element.is("delay", "urn:xmpp:delay") || element.is("x", "jabber:x:delay");
+    }
+
+    private static @Nullable Jid jid(Element element, String attribute) {
+        String value = element.attribute(attribute);
+        return value == null ? null : Jid.parse(value);
+    }
+}

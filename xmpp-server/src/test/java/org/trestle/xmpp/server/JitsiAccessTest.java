@@ -1,0 +1,194 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.trestle.xmpp.server.Conference.DOMAIN;
+import static org.trestle.xmpp.server.Conference.MUC;
+import static org.trestle.xmpp.server.Conference.enter;
+import static org.trestle.xmpp.server.Conference.item;
+import static org.trestle.xmpp.server.Conference.nick;
+import static org.trestle.xmpp.server.Conference.present;
+import static org.trestle.xmpp.server.Conference.room;
+import static org.trestle.xmpp.server.RoomScene.ask;
+import static org.trestle.xmpp.server.RoomScene.assertDone;
+import static org.trestle.xmpp.server.RoomScene.assertHas;
+import static org.trestle.xmpp.server.RoomScene.assertLacks;
+import static org.trestle.xmpp.server.RoomScene.assertRefused;
+import static org.trestle.xmpp.server.RoomScene.last;
+import static org.trestle.xmpp.server.RoomScene.reads;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.feature.jitsi.Setup;
+import org.trestle.xmpp.feature.jitsi.Setups;
+import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.token.Tokens;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.xml.Element;
+
+/** A token counts only for its own installation and meeting, wherever the session moves. */
+final class JitsiAccessTest {
+    /** Its meetings have the address of a tenant of the first installation. */
+    private static final String OTHER = "other." + DOMAIN;
+
+    private static final BareJid LOBBY = BareJid.of("board@lobby." + DOMAIN);
+    private static final String PING = "<ping xmlns='urn:xmpp:ping'/>";
+
+    private TestCluster cluster;
+    private Conference meet;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new TestCluster(3).withHeirs();
+        meet = new Conference(cluster);
+        commit(Setups.put(Change.of().put(LocalDomains.TABLE, OTHER, new byte[1]), Setup.of(OTHER, false)));
+        meet.meet("board");
+        meet.meet("standup");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        meet.close();
+    }
+
+    private void commit(Change.Builder change) throws Exception {
+        cluster.node(0).tables.commit(change.build()).toCompletableFuture().get(60, TimeUnit.SECONDS);
+        cluster.settle();
+    }
+
+    private void requireTokens(boolean guests) throws Exception {
+        commit(TokenTerms.put(
+                Change.of(), DOMAIN, new TokenTerms("desk", TokenTerms.Proof.SECRET, "s", guests, false)));
+    }
+
+    private Peer moderator(String domain, String room) throws Exception {
+        WebQuery query = new WebQuery(room, "", Tokens.of(Tokens.claims(room, 300), "s"), "");
+        return Peer.bind(cluster.node(1), cluster.loop(), BareJid.of(UUID.randomUUID() + "@" + domain), null, query);
+    }
+
+    private static Stanza join(Peer who, BareJid room) throws Exception {
+        String nick = who.jid.toString().startsWith("bob") ? "bob" : nick(who);
+        return present(enter(who, room, nick), room + "/" + nick);
+    }
+
+    private void openLobby() throws Exception {
+        String form = "<x xmlns='jabber:x:data' type='submit'>" + RoomPeople.field("membersonly", "1") + "</x>";
+        assertDone(last(ask(
+                meet.focus,
+                Iq.Type.SET,
+                room("board").toString(),
+                "<query xmlns='" + MUC + "#owner'>" + form + "</query>")));
+    }
+
+    @Test
+    void outsidersReachNoAddressOfAProtectedInstallation() throws Exception {
+        requireTokens(false);
+        openLobby();
+        for (Peer outsider :
+                List.of(moderator(OTHER, "*"), cluster.node(1).client("bob", "desk"), meet.person(1, "board"))) {
+            for (BareJid room : List.of(
+                    room("standup"),
+                    LOBBY,
+                    BareJid.of("a@conference.tenant." + DOMAIN),
+                    BareJid.of("a@breakout." + DOMAIN))) {
+                assertHas("require a token", join(outsider, room));
+            }
+            for (String to : List.of(
+                    "focus." + DOMAIN,
+                    meet.focus.jid.toString(),
+                    "polls." + DOMAIN,
+                    room("board").toString(),
+                    "jvbbrewery@internal.auth." + DOMAIN)) {
+                assertHas("require a token", last(ask(outsider, Iq.Type.GET, to, PING)));
+            }
+            assertDone(last(ask(outsider, Iq.Type.GET, "conference." + OTHER, PING)));
+        }
+        assertEquals("owner", item(join(moderator(DOMAIN, "board"), room("board")), "affiliation"));
+    }
+
+    @Test
+    void aTokenOfAnotherInstallationGrantsNothingInAnOpenOne() throws Exception {
+        Stanza own = join(moderator(OTHER, "*"), room("board"));
+        assertEquals("none", item(own, "affiliation"));
+        assertLacks("identity", own);
+    }
+
+    @Test
+    void aTokenOpensOnlyTheLobbyOfItsMeeting() throws Exception {
+        requireTokens(false);
+        openLobby();
+        assertHas("another meeting", join(moderator(DOMAIN, "standup"), LOBBY));
+        assertHas("identity", join(moderator(DOMAIN, "board"), LOBBY));
+    }
+
+    @Test
+    void aServiceIgnoresTheMeetingsOfAnotherInstallation() throws Exception {
+        Peer ann = moderator(DOMAIN, "board");
+        join(ann, room("board"));
+        String end = "<end_conference room='" + room("board") + "'/>";
+        RoomScene.sends(ann, Message.Type.NORMAL, "endconference." + OTHER, end);
+        assertRefused(
+                Condition.NOT_ACCEPTABLE,
+                last(RoomScene.upTo(ann, each -> each.isError() || each instanceof Presence)));
+    }
+
+    @Test
+    void aCallContinuesWhenTokensAreEnabled() throws Exception {
+        Peer early = meet.person(1, "board");
+        join(early, room("board"));
+        requireTokens(false);
+        early.send(Iq.of(Iq.Type.GET, null, Jid.of(room("board") + "/focus"), "q", Element.parse(PING)));
+        assertInstanceOf(Iq.class, reads(meet.focus, "urn:xmpp:ping"));
+        assertHas("require a token", join(early, room("standup")));
+    }
+
+    /** Guests are allowed, so a session that lost its claims could enter any meeting. The new stream has no token. */
+    @ParameterizedTest
+    @ValueSource(strings = {"live node", "lost node", "standby first"})
+    void claimsMoveWithTheSession(String from) throws Exception {
+        requireTokens(true);
+        Peer ann = moderator(DOMAIN, "board");
+        String id = Objects.requireNonNull(ann.enable(true, 0));
+        cluster.settleAll();
+        if (!from.equals("live node")) {
+            cluster.kill(cluster.node(1));
+            cluster.declareLost(cluster.node(1));
+            cluster.settleAll();
+        }
+        if (from.equals("standby first")) {
+            cluster.timers.advance(Duration.ofSeconds(15));
+            cluster.settleAll();
+        }
+        Peer back = new Peer(cluster.loop(), ann.jid.bare());
+        assertInstanceOf(ResumeResult.Resumed.class, ann.resume(cluster.node(2), back, id, 0));
+
+        assertHas("another meeting", join(back, room("standup")));
+        assertHas("identity", join(back, room("board")));
+    }
+
+    @Test
+    void anAnonymousUserIsDiscoveredAsAnonymous() throws Exception {
+        Peer guest = meet.person(1, "board");
+        assertHas(
+                "type='anonymous'",
+                last(ask(guest, Iq.Type.GET, guest.jid.bare().toString(), RoomScene.INFO)));
+    }
+}
