@@ -189,6 +189,7 @@ final class Administration {
                 config,
                 options.web(),
                 footing.loops,
+                services.offers.buffers(),
                 services.keys.keys(),
                 footing.metrics,
                 cluster::serving,

@@ -6,6 +6,7 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.acme.Acme;
 import org.trestle.node.acme.AcmeRows;
 import org.trestle.node.acme.Challenges;
@@ -98,7 +99,8 @@ final class NodeServices {
                 keys.keys(),
                 access.authorities,
                 new OfferedRelays(relays, others, timers::now),
-                journal);
+                journal,
+                BufferBudgets.ofNode(footing.metrics));
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(

@@ -111,7 +111,8 @@ final class SharedService implements Capability {
                             from -> config.turn().proxies().stream().anyMatch(network -> network.contains(from)),
                             from -> config.web().proxies().stream().anyMatch(network -> network.contains(from))),
                     new SharedLimits(
-                            usual.undecided(), config.xmpp().limits().unauthenticatedPerAddress(), usual.decision()));
+                            usual.undecided(), config.xmpp().limits().unauthenticatedPerAddress(), usual.decision()),
+                    parts.options().buffers());
         } catch (SSLException unusable) {
             throw new ConsoleException(
                     "TLS cannot be spoken with clients of the relay: " + unusable.getMessage(), unusable);

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.pki.Authority;
 import org.trestle.node.pki.Authority.Issued;
 import org.trestle.node.pki.Authority.Wish;
@@ -47,7 +48,13 @@ final class KeyKindsTest {
         ServerKeys keys = new ServerKeys(identity(root, lower, Authority.ec("secp256r1")));
         NodeOptions defaults = NodeOptions.load(null, data);
         XmppOptions options = new XmppOptions(
-                defaults.node(), defaults.xmpp(), keys, List.of(), ExternalServices.NONE, LoginWatch.NONE);
+                defaults.node(),
+                defaults.xmpp(),
+                keys,
+                List.of(),
+                ExternalServices.NONE,
+                LoginWatch.NONE,
+                BufferBudgets.standalone());
         assertEquals("CN=secp256r1", connect(options.clientTls(), root));
         KeyPair key = kind.startsWith("secp") ? Authority.ec(kind) : Authority.key(kind);
         keys.replace(identity(root, lower, key), Map.of());

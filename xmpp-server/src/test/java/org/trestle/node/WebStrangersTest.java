@@ -103,9 +103,19 @@ final class WebStrangersTest {
     }
 
     @Test
-    void largeBodiesShareTheirMemory() throws Exception {
-        String large = head(COMMAND, "Content-Length: 1000000") + "a".repeat(1_000_000);
-        assertEquals("401", status(door.say(large)));
+    void largeBodyIsRefusedBeforeItIsBufferedUnlessAnOperatorSendsIt() throws Exception {
+        try (Socket socket = connect()) {
+            socket.getOutputStream()
+                    .write((head(COMMAND, "Content-Length: 1000000") + "a".repeat(10_000)).getBytes(ISO_8859_1));
+            assertEquals("401", status(new String(socket.getInputStream().readAllBytes(), ISO_8859_1)));
+        }
+    }
+
+    @Test
+    void largeBodiesOfOperatorsShareTheirMemory() throws Exception {
+        String large = head("/api/v2/unknown", "Content-Length: 1000000", String.join(": ", TestPeople.ADMIN))
+                + "a".repeat(1_000_000);
+        assertEquals("404", status(door.say(large)));
         try (Socket slow = connect()) {
             slow.getOutputStream().write(large.substring(0, 900_000).getBytes(ISO_8859_1));
             door.awaitContents(taken -> taken > 800_000);
@@ -114,7 +124,7 @@ final class WebStrangersTest {
                     200, door.post("/api/login", "user=admin&password=secret").statusCode(), "small ones need no room");
         }
         door.awaitContents(taken -> taken == 0);
-        assertEquals("401", status(door.say(large)));
+        assertEquals("404", status(door.say(large)));
     }
 
     private Socket connect() throws IOException {

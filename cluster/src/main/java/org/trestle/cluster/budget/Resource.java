@@ -36,7 +36,10 @@ public enum Resource {
             "stanzas in flight to other nodes",
             "check the network between the nodes, or " + Remedy.MORE_HEAP),
 
-// HTTP and other transports before login.
+    // HTTP and other transports before login.
+    INPUT_BUFFERS(Unit.BYTES, "incomplete input and BOSH sessions", Remedy.HOSTILE_PEERS),
+    UNREAD_RESPONSES(Unit.BYTES, "unread HTTP responses and unread output before login", Remedy.HOSTILE_PEERS),
+    HTTP_CONNECTIONS(Unit.COUNT, "HTTP connections", Remedy.HOSTILE_PEERS),
 
 // Connections and admission control.
 ;
@@ -53,6 +56,7 @@ public enum Resource {
                 "give the nodes a larger heap (-Xmx in TRESTLE_JAVA_OPTS) and restart them one at a time";
         static final String SLOW_CLIENTS =
                 "look for clients that flood others or do not read with \"xmpp sessions\", or " + MORE_HEAP;
+        static final String HOSTILE_PEERS = "block the responsible addresses in a firewall, or " + MORE_HEAP;
         static final String FEWER_ACCOUNTS = "delete unused accounts, or " + MORE_HEAP;
         static final String FEWER_ROOMS =
                 "find the largest rooms with \"xmpp room list\" and destroy those that are not needed, or " + MORE_HEAP;

@@ -3,34 +3,36 @@ package org.trestle.net.http;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory that contents of requests may take together while they come and are answered. A little of each is free, so that
- * whoever fills the room with large ones keeps nobody from logging in. Any thread.
+ * Counts the memory of request bodies, and limits that of operators. The bodies of other clients are charged to the budget for
+ * input buffers instead, so those clients cannot use up this allowance. Thread-safe.
  */
 final class ContentRoom {
-    /** Bytes of one content that take no room. */
+    /** This much of each body is not counted, and is read without checking credentials first. */
     static final int FREE = 8192;
 
-    private final long bytes;
-    private final AtomicLong left;
+    private final long limit;
+    private final AtomicLong total = new AtomicLong();
+    private final AtomicLong ofOperators = new AtomicLong();
 
-    ContentRoom(long bytes) {
-        this.bytes = bytes;
-        this.left = new AtomicLong(bytes);
+    ContentRoom(long limit) {
+        this.limit = limit;
     }
 
-    boolean take(long bytes) {
-        if (left.addAndGet(-bytes) >= 0) {
-            return true;
+    boolean take(long bytes, boolean operator) {
+        if (operator && ofOperators.addAndGet(bytes) > limit) {
+            ofOperators.addAndGet(-bytes);
+            return false;
         }
-        left.addAndGet(bytes);
-        return false;
+        total.addAndGet(bytes);
+        return true;
     }
 
-    void giveBack(long bytes) {
-        left.addAndGet(bytes);
+    void giveBack(long bytes, long bytesOfOperator) {
+        total.addAndGet(-bytes);
+        ofOperators.addAndGet(-bytesOfOperator);
     }
 
     long taken() {
-        return bytes - left.get();
+        return total.get();
     }
 }

@@ -32,15 +32,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.SheddingBudget;
 
 /**
- * The requests of one connection, one after the other: each is gathered under its route's limit, and answered before the next
- * one is looked at (RFC 9112 9.3.2).
+ * Serves the requests of one connection in order (RFC 9112 9.3.2). The next request is not read until the socket has accepted the
+ * whole response to the previous one, so a client that does not read occupies at most one response.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
-    /** More requests behind the one that is answered are left in the socket. */
-    private static final int MOST_WAITING = 4;
+    /** A client must read a response at least this fast, after the grace period of {@link HttpLimits#request}. */
+    private static final int MIN_READ_BYTES_PER_SECOND = 16 * 1024;
 
     /** Of whatever is no page of ours: a browser that shows it runs nothing that it holds, and text of others may be in it. */
     private static final String NO_PAGE = "default-src 'none'; frame-ancestors 'none'; sandbox";
@@ -56,20 +59,97 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private io.netty.util.concurrent.@Nullable Future<?> deadline;
     private @Nullable Incoming answering;
 
-    HttpConnection(HttpServer server, Visitor visitor) {
+    private final BufferGuard guard;
+    private final RequestGate gate = new RequestGate(this::wantsInput);
+
+    /** This connection's place in the budget for HTTP connections. */
+    private final SheddingBudget.Account slot;
+
+    private boolean writing;
+    private boolean authorizing;
+
+    /** The value of {@link RequestGate#fedBytes} when the decoder last produced something. */
+    private long decodedBytes;
+
+    /** The decoder keeps a scratch buffer as large as the longest line that it has seen. */
+    private long largestUndecoded;
+
+    HttpConnection(HttpServer server, Visitor visitor, BufferGuard guard) {
         this.server = server;
         this.visitor = visitor;
+        this.guard = guard;
+        this.slot = guard.budgets().httpConnections().open(guard::abort);
+    }
+
+    /** Returns the handler that belongs in front of the HTTP decoder. */
+    RequestGate gate() {
+        return gate;
+    }
+
+    /** After a refusal, input is read and discarded. */
+    private boolean wantsInput() {
+        return closing != null || (answering == null && !writing && !authorizing && waiting.isEmpty());
+    }
+
+    /** Returns how much the decoder has received since it last produced something, and remembers the maximum. */
+    private long undecodedBytes() {
+        long undecoded = gate.fedBytes() - decodedBytes;
+        largestUndecoded =
+                Math.min(Math.max(largestUndecoded, undecoded), server.limits().head());
+        return undecoded;
+    }
+
+    private long bufferedBytes() {
+        long undecoded = undecodedBytes();
+        // Every four bytes of an incomplete head may be a parsed field.
+        long fields = Math.min(undecoded / 4, LimitedHeaders.MAX_FIELDS);
+        long bytes = gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * Incoming.FIELD_OVERHEAD_BYTES;
+        bytes += (incoming == null ? 0 : incoming.bytes()) + (answering == null ? 0 : answering.bytes());
+        for (Incoming request : waiting) {
+            bytes += request.bytes();
+        }
+        return closing == null ? bytes : 0;
+    }
+
+    /** Sets the priority for the current request, and makes this connection the last of that priority to be shed. */
+    private void priority(ChannelHandlerContext context, Priority priority) {
+        if (!context.isRemoved()) {
+            guard.priority(priority);
+            slot.clear();
+            slot.set(1, priority);
+        }
+    }
+
+    /** Returns the action for {@link HttpRequest#reserve}. */
+    private Runnable reserve(ChannelHandlerContext context, Incoming request) {
+        return () -> onLoop(context, () -> {
+            request.ofOperator();
+            visitor.ticket().authenticated();
+            priority(context, Priority.RESERVED);
+        });
+    }
+
+    private static void onLoop(ChannelHandlerContext context, Runnable task) {
+        if (context.executor().inEventLoop()) {
+            task.run();
+        } else {
+            context.executor().execute(task);
+        }
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+        guard.charge(BufferGuard.Output.HTTP);
+        guard.measure(this::bufferedBytes);
+        priority(context, Priority.UNAUTHENTICATED);
         within(context, server.limits().request());
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        decodedBytes += undecodedBytes();
         try {
-            if (closing == null && message instanceof HttpObject part) {
+            if (closing == null && !context.isRemoved() && message instanceof HttpObject part) {
                 take(context, part);
             }
         } finally {
@@ -97,9 +177,30 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (part instanceof LastHttpContent) {
             incoming = null;
             waiting.add(current);
-            context.channel().config().setAutoRead(waiting.size() < MOST_WAITING);
             next(context);
+        } else if (current.needsAuthorization()) {
+            authorize(context, current);
         }
+    }
+
+    /** Stops reading a large body until its route has checked the client's credentials. */
+    private void authorize(ChannelHandlerContext context, Incoming request) {
+        if (request.isKnown()) {
+            priority(context, Priority.ANONYMOUS);
+        }
+        authorizing = true;
+        request.route()
+                .authorizeBody(request.withoutBody(reserve(context, request)))
+                .whenComplete((refusal, failed) -> onLoop(context, () -> {
+                    authorizing = false;
+                    if (failed != null) {
+                        exceptionCaught(context, failed);
+                    } else if (refusal.isPresent() && incoming == request) {
+                        refuse(context, refusal.get());
+                    }
+                    gate.feed();
+                    guard.update();
+                }));
     }
 
     /** Whom a request was for of which only a part can be read. */
@@ -111,7 +212,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void begin(ChannelHandlerContext context, io.netty.handler.codec.http.HttpRequest head) {
-        if (answering == null) {
+        if (answering == null && !writing) {
+            priority(context, Priority.UNAUTHENTICATED);
             within(context, server.limits().request());
         }
         Incoming started = Incoming.of(head, visitor, server::route);
@@ -128,17 +230,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void next(ChannelHandlerContext context) {
-        if (answering != null || closing != null) {
+        if (answering != null || writing || closing != null || context.isRemoved()) {
             return;
         }
         Incoming first = waiting.poll();
         if (first == null) {
-            if (incoming == null) {
-                within(context, server.limits().idle());
-            }
+            within(
+                    context,
+                    incoming == null ? server.limits().idle() : server.limits().request());
+            gate.feed();
+            guard.update();
             return;
         }
-        context.channel().config().setAutoRead(true);
         HttpRoute.WebSocket socket = first.webSocket();
         if (socket != null) {
             upgrade(context, first, socket);
@@ -148,15 +251,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         cancelDeadline();
         if (first.isKnown()) {
             visitor.ticket().authenticated();
+            priority(context, Priority.ANONYMOUS);
         }
         server.counters().count(HttpEvent.REQUEST);
-        server.answer(first).whenComplete((answer, failed) -> {
-            if (context.executor().inEventLoop()) {
-                answered(context, first, answer, failed);
-            } else {
-                context.executor().execute(() -> answered(context, first, answer, failed));
-            }
-        });
+        server.answer(first, reserve(context, first))
+                .whenComplete((answer, failed) -> onLoop(context, () -> answered(context, first, answer, failed)));
     }
 
     private void answered(
@@ -165,10 +264,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         to.release(server.room());
         if (answer == null) {
             server.counters().count(HttpEvent.INTERNAL_ERROR);
-            LOG.error("a request cannot be answered because of a mistake of ours: {}", to.words(), failed);
+            LOG.error("HTTP request failed: internal error: {}", to.words(), failed);
         }
-        if (context.isRemoved()) {
-            return; // the client is gone, and no time limit begins any more
+        if (context.isRemoved() || closing != null) {
+            return; // The client has left, or has already received a refusal.
         }
         if (answer == null) {
             refuse(
@@ -179,12 +278,25 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                                     "an unexpected failure, which the node's log has in full"));
             return;
         }
+        writing = true;
         ChannelFuture written = write(context, to, answer, to.keepsAlive());
-        if (to.keepsAlive()) {
-            next(context);
-        } else {
-            closing = written.addListener(ChannelFutureListener.CLOSE);
+        if (!written.isDone()) {
+            within(context, server.limits().request().plusSeconds(answer.content().length / MIN_READ_BYTES_PER_SECOND));
         }
+        if (!to.keepsAlive()) {
+            closing = written.addListener(ChannelFutureListener.CLOSE);
+            forget();
+            return;
+        }
+        // A new task lets other connections run between pipelined requests.
+        written.addListener(done -> context.executor().execute(() -> {
+            writing = false;
+            if (done.isSuccess()) {
+                next(context);
+            } else {
+                context.close();
+            }
+        }));
     }
 
     /** The last answer: what comes after it cannot be told from the rest of a request that was not taken. */
@@ -194,6 +306,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         closing = write(context, null, why, false).addListener(written -> endOurSide(context.channel()));
         // What the client is still sending is read and thrown away for a moment, or it would see a reset and no answer.
         within(context, LINGER);
+        gate.feed();
     }
 
     /** Requests that nobody will answer. */
@@ -246,7 +359,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private void upgrade(ChannelHandlerContext context, Incoming first, HttpRoute.WebSocket socket) {
         first.release(server.room());
-        HttpRequest request = first.request();
+        HttpRequest request = first.withoutBody(() -> {});
         HttpAnswer refusal = WebSockets.refusal(request, socket);
         if (refusal == null) {
             refusal = socket.opener().refusal(request);
@@ -255,8 +368,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, refusal);
             return;
         }
-        io.netty.channel.ChannelHandler frames = socket.opener()
-                .open(request, new WebSocketLink(context.channel(), visitor.ticket(), socket.mostFrame()));
+        WebSocketLink link = new WebSocketLink(context.channel(), visitor.ticket(), socket.mostFrame());
+        io.netty.channel.ChannelHandler frames = socket.opener().open(request, link);
         if (frames == null) {
             refuse(
                     context,
@@ -266,6 +379,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         cancelDeadline();
         server.counters().count(HttpEvent.WEB_SOCKET);
+        forget();
+        context.pipeline().remove(gate);
+        guard.charge(BufferGuard.Output.BEFORE_LOGIN);
+        guard.priority(Priority.UNAUTHENTICATED);
         WebSockets.open(context, this, first, socket, frames);
     }
 
@@ -276,7 +393,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private void late(ChannelHandlerContext context) {
         Incoming current = incoming;
-        if (closing == null && current != null) {
+        if (writing) {
+            server.counters().count(HttpEvent.TIMED_OUT);
+            guard.abort();
+        } else if (closing == null && current != null) {
             server.counters().count(HttpEvent.TIMED_OUT);
             refuse(
                     context,
@@ -296,6 +416,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
+        slot.clear();
         cancelDeadline();
     }
 
@@ -315,7 +436,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             LOG.debug("connection lost: client={} why={}", visitor.peer(), cause.getMessage());
         } else {
             server.counters().count(HttpEvent.INTERNAL_ERROR);
-            LOG.error("a connection ends because of a mistake of ours: client={}", visitor.peer(), cause);
+            LOG.error("closing an HTTP connection: internal error: client={}", visitor.peer(), cause);
         }
         context.close();
     }

@@ -8,7 +8,7 @@ public enum HttpEvent {
     WEB_SOCKET,
     /** A request was not taken: it broke a rule of HTTP or a limit. */
     REFUSED,
-    /** A request did not come to its end in time. */
+    /** A request did not arrive in time, or the client did not read the response in time. */
     TIMED_OUT,
     /** Our own mistake. */
     INTERNAL_ERROR

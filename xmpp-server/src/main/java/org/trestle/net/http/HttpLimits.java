@@ -9,8 +9,8 @@ import java.time.Duration;
  * @param strangersPerAddress of them that nobody has logged in on, for each IPv4 address or IPv6 network of 64 bits
  * @param line longest first line of a request, in bytes
  * @param head all its headers together, in bytes
- * @param contents memory for the contents of all requests, beyond 8 KiB of each, in bytes
- * @param request how long a request may take from its first byte to its last
+ * @param contents memory for the bodies of all operators' requests, beyond 8 KiB of each, in bytes
+ * @param request how long a request may take from its first byte to its last, and a response beyond one second per 16 KiB
  * @param idle how long a connection may rest between two requests
  */
 public record HttpLimits(

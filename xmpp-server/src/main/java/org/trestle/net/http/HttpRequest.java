@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param secure whether the client speaks HTTPS, with us or with a proxy of ours
  * @param host the name and port that the client has asked for, as it stands in a URL
  * @param gone completes when the connection ends before there is an answer
+ * @param reserve protects the connection from being shed; run it, on any thread, once the client has proved to be an operator
  */
 public record HttpRequest(
         String method,
@@ -28,7 +29,22 @@ public record HttpRequest(
         InetSocketAddress client,
         boolean secure,
         String host,
-        CompletableFuture<Void> gone) {
+        CompletableFuture<Void> gone,
+        Runnable reserve) {
+
+    /** Creates a request that has no connection to protect. */
+    public HttpRequest(
+            String method,
+            String path,
+            Map<String, List<String>> query,
+            HttpHeaders headers,
+            byte[] content,
+            InetSocketAddress client,
+            boolean secure,
+            String host,
+            CompletableFuture<Void> gone) {
+        this(method, path, query, headers, content, client, secure, host, gone, () -> {});
+    }
 
     /** The first value of this name in the query; null when there is none. */
     public @Nullable String parameter(String name) {

@@ -2,6 +2,7 @@ package org.trestle.net.http;
 
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,16 @@ public interface HttpRoute {
      */
     default boolean knows(byte[] content) {
         return false;
+    }
+
+    /**
+     * Checks the credentials of a request before a large body is buffered.
+     *
+     * @param head the request without its body
+     * @return the refusal, or an empty result if the body may be read
+     */
+    default CompletionStage<Optional<HttpAnswer>> authorizeBody(HttpRequest head) {
+        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     /** The answer; it may come later, and closes the connection when it fails. */

@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
 import org.trestle.net.Tally;
+import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.port.PortService;
 
 /** HTTP as a service of any number of ports: its routes, under its limits. Any thread. */
@@ -125,14 +126,18 @@ public final class HttpServer implements PortService {
                 caller.encrypted() || caller.balancer() == Balancer.TERMINATES_TLS,
                 isTrusted(caller),
                 ticket);
+        HttpConnection connection = new HttpConnection(this, visitor, BufferGuard.of(channel));
         channel.pipeline()
                 .addLast(
+                        connection.gate(),
                         new HttpServerCodec(new HttpDecoderConfig()
+                                .setHeadersFactory(LimitedHeaders.FACTORY)
+                                .setTrailersFactory(LimitedHeaders.FACTORY)
                                 .setMaxInitialLineLength(settings.limits().line())
                                 .setMaxHeaderSize(settings.limits().head())),
                         new HttpContentCompressor(
                                 COMPRESSED, StandardCompressionOptions.gzip(), StandardCompressionOptions.deflate()),
-                        new HttpConnection(this, visitor));
+                        connection);
         open.add(channel);
         return CompletableFuture.completedFuture(null);
     }
@@ -167,11 +172,11 @@ public final class HttpServer implements PortService {
     }
 
     /** Never throws: what a route throws is a failed answer. */
-    CompletionStage<HttpAnswer> answer(Incoming incoming) {
+    CompletionStage<HttpAnswer> answer(Incoming incoming, Runnable reserve) {
         unanswered.incrementAndGet();
         CompletionStage<HttpAnswer> answer;
         try {
-            answer = incoming.route().answer(incoming.request());
+            answer = incoming.route().answer(incoming.takeRequest(reserve));
         } catch (RuntimeException ours) {
             answer = CompletableFuture.failedFuture(ours);
         }

@@ -10,11 +10,14 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.NetUtil;
 import java.io.ByteArrayOutputStream;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +28,18 @@ final class Incoming {
 
     private static final Pattern UPWARDS = Pattern.compile("(^|/)\\.{1,2}(/|$)");
 
+    /** The approximate size of the objects that hold one header field. */
+    static final int FIELD_OVERHEAD_BYTES = 96;
+
     private final io.netty.handler.codec.http.HttpRequest head;
     private final HttpRoute route;
     private final @Nullable HttpAnswer refusal;
     private final HttpRequest judged;
-    private final ByteArrayOutputStream content = new ByteArrayOutputStream(0);
+    private final long headBytes;
+    private ByteArrayOutputStream content = new ByteArrayOutputStream(0);
+    private boolean authorizationAsked;
+    private boolean operator;
+    private long takenAsOperator;
     private long taken;
 
     private Incoming(
@@ -41,6 +51,19 @@ final class Incoming {
         this.route = route;
         this.judged = judged;
         this.refusal = refusal;
+        long bytes = 2L * head.uri().length();
+        for (Iterator<Map.Entry<CharSequence, CharSequence>> all =
+                        head.headers().iteratorCharSequence();
+                all.hasNext(); ) {
+            Map.Entry<CharSequence, CharSequence> field = all.next();
+            bytes += FIELD_OVERHEAD_BYTES
+                    + field.getKey().length()
+                    + field.getValue().length();
+        }
+        for (List<String> values : judged.query().values()) {
+            bytes += 2L * FIELD_OVERHEAD_BYTES * values.size();
+        }
+        this.headBytes = bytes;
     }
 
     static Incoming of(
@@ -92,7 +115,12 @@ final class Incoming {
         if (hosts.isEmpty() && head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
             return "localhost";
         }
-        return hosts.size() == 1 && HOST.matcher(hosts.get(0)).matches() ? hosts.get(0) : null;
+        return hosts.size() == 1 && isHost(hosts.get(0)) ? hosts.get(0) : null;
+    }
+
+    private static boolean isHost(String text) {
+        Matcher host = HOST.matcher(text);
+        return host.matches() && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
     }
 
     /** What goes into a header again. */
@@ -140,12 +168,13 @@ final class Incoming {
             return tooLarge(route);
         }
         long needed = Math.max(0, content.size() + length - ContentRoom.FREE) - taken;
-        if (needed > 0 && !room.take(needed)) {
+        if (needed > 0 && !room.take(needed, operator)) {
             return route.refusal(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
                     "this node has no memory for so much content now; try again in a moment");
         }
         taken += Math.max(0, needed);
+        takenAsOperator += operator ? Math.max(0, needed) : 0;
         byte[] bytes = new byte[length];
         more.getBytes(more.readerIndex(), bytes);
         boolean wasSmall = content.size() <= route.mostOfStrangers();
@@ -160,22 +189,53 @@ final class Incoming {
 
     /** The request is over; may be said again. */
     void release(ContentRoom room) {
-        room.giveBack(taken);
+        room.giveBack(taken, takenAsOperator);
+        takenAsOperator = 0;
         taken = 0;
     }
 
-    /** Whole, with all of its content. */
-    HttpRequest request() {
+    /** Returns true once, when the body has become too large to be read without {@link HttpRoute#authorizeBody}. */
+    boolean needsAuthorization() {
+        if (authorizationAsked || content.size() <= ContentRoom.FREE) {
+            return false;
+        }
+        authorizationAsked = true;
+        return true;
+    }
+
+    /** Records that an operator sent this request. */
+    void ofOperator() {
+        operator = true;
+    }
+
+    /** Returns the memory to charge to the budget for input buffers. The body's array doubles as it grows. */
+    long bytes() {
+        return headBytes + (operator ? 0 : 2L * content.size());
+    }
+
+    /** Returns the complete request and gives up the body, which a held BOSH request would otherwise keep for a minute. */
+    HttpRequest takeRequest(Runnable reserve) {
+        byte[] body = content.toByteArray();
+        content = new ByteArrayOutputStream(0);
+        return request(body, reserve);
+    }
+
+    HttpRequest withoutBody(Runnable reserve) {
+        return request(new byte[0], reserve);
+    }
+
+    private HttpRequest request(byte[] body, Runnable reserve) {
         return new HttpRequest(
                 judged.method(),
                 judged.path(),
                 judged.query(),
                 judged.headers(),
-                content.toByteArray(),
+                body,
                 judged.client(),
                 judged.secure(),
                 judged.host(),
-                judged.gone());
+                judged.gone(),
+                reserve);
     }
 
     /** The client will not hear the answer. */

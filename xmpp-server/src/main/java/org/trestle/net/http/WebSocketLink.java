@@ -4,8 +4,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
-import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import org.trestle.net.Admission;
+import org.trestle.net.buffer.BufferGuard;
 
 /**
  * The connection below a WebSocket. On its event loop.
@@ -20,8 +20,10 @@ public record WebSocketLink(Channel channel, Admission.Ticket ticket, int mostFr
         ChannelPipeline pipeline = channel.pipeline();
         if (pipeline.get(WebSocket13FrameDecoder.class) != null) {
             pipeline.replace(
-                    WebSocket13FrameDecoder.class, "wsdecoder", new WebSocket13FrameDecoder(limits(mostFrame)));
-            pipeline.replace(WebSocketFrameAggregator.class, "whole", new WebSocketFrameAggregator(mostFrame));
+                    WebSocket13FrameDecoder.class,
+                    "wsdecoder",
+                    BufferGuard.of(channel).watch(new WebSocket13FrameDecoder(limits(mostFrame))));
+            pipeline.get(WebSocketMessages.class).maxBytes(mostFrame);
         }
     }
 

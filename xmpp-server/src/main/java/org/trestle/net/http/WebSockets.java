@@ -3,18 +3,17 @@ package org.trestle.net.http;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.HttpContentCompressor;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
-import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
-import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.buffer.BufferGuard;
 
 /** Makes a WebSocket of a connection (RFC 6455 4.2). */
 final class WebSockets {
@@ -26,8 +25,12 @@ final class WebSockets {
     static @Nullable HttpAnswer refusal(HttpRequest request, HttpRoute.WebSocket socket) {
         if (!request.method().equals("GET")
                 || !"websocket".equalsIgnoreCase(request.header(HttpHeaderNames.UPGRADE))
+                || !request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)
                 || request.header(HttpHeaderNames.SEC_WEBSOCKET_KEY) == null) {
-            return HttpAnswer.refusal(HttpResponseStatus.BAD_REQUEST, "this is no opening of a WebSocket (RFC 6455)");
+            return HttpAnswer.refusal(
+                    HttpResponseStatus.BAD_REQUEST,
+                    "a WebSocket handshake must be a GET with the headers Upgrade: websocket, Connection: Upgrade"
+                            + " and Sec-WebSocket-Key (RFC 6455)");
         }
         if (!VERSION.equals(request.header(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
             return HttpAnswer.refusal(HttpResponseStatus.UPGRADE_REQUIRED, "only version 13 is spoken here")
@@ -55,25 +58,22 @@ final class WebSockets {
         DefaultFullHttpRequest request = new DefaultFullHttpRequest(
                 opening.version(), opening.method(), opening.head().uri(), Unpooled.EMPTY_BUFFER);
         request.headers().set(opening.head().headers());
+        // The handshaker reads only the first line of this header, and the subprotocol may be on a later one.
+        request.headers().set(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, socket.subprotocol());
         if (pipeline.get(HttpContentCompressor.class) != null) {
             pipeline.remove(HttpContentCompressor.class);
         }
         new WebSocketServerHandshaker13("", socket.subprotocol(), WebSocketLink.limits(socket.mostOfStrangers()))
                 .handshake(context.channel(), request, null, context.newPromise());
         request.release();
-        pipeline.addLast(new WebSocketFrameAggregator(socket.mostOfStrangers()), new Pings(), frames);
-        pipeline.remove(http);
-    }
-
-    /** Answers pings. */
-    private static final class Pings extends ChannelInboundHandlerAdapter {
-        @Override
-        public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message instanceof PingWebSocketFrame ping) {
-                context.writeAndFlush(new PongWebSocketFrame(ping.content()));
-            } else {
-                context.fireChannelRead(message);
-            }
+        BufferGuard guard = BufferGuard.of(context.channel());
+        WebSocket13FrameDecoder decoder = pipeline.get(WebSocket13FrameDecoder.class);
+        if (decoder != null) {
+            guard.watch(decoder);
         }
+        WebSocketMessages messages = new WebSocketMessages(socket.mostOfStrangers());
+        guard.measure(messages::bufferedBytes);
+        pipeline.addLast(messages, frames);
+        pipeline.remove(http);
     }
 }

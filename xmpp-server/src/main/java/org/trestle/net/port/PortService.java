@@ -42,6 +42,11 @@ public interface PortService {
         return false;
     }
 
+    /** Returns whether the service has its own limits for buffers, which replace those of the port. */
+    default boolean limitsItsBuffers() {
+        return false;
+    }
+
     /** How it speaks TLS. Asked anew for each connection, so that a new certificate counts from the next one on. */
     SslContext tls();
 

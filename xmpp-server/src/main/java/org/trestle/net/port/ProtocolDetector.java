@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ReportedAddress;
+import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.port.PortCounters.End;
 import org.trestle.turn.net.ProxyHeader;
 import org.trestle.turn.stun.TransportAddress;
@@ -131,8 +132,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
-        ctx.pipeline().addAfter(ctx.name(), null, new ProtocolDetector(connection, Header.NONE, true));
-        ctx.pipeline().addAfter(ctx.name(), "tls", handler);
+        BufferGuard guard = BufferGuard.of(ctx.channel());
+        ctx.pipeline().addAfter(ctx.name(), null, guard.watch(new ProtocolDetector(connection, Header.NONE, true)));
+        ctx.pipeline().addAfter(ctx.name(), "tls", guard.watch(handler));
         ctx.pipeline().remove(this);
     }
 
@@ -161,6 +163,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
         channel.config().setAutoRead(false);
+        if (service.limitsItsBuffers() && channel.pipeline().get(BufferGuard.class) != null) {
+            channel.pipeline().remove(BufferGuard.class);
+        }
         CompletionStage<Void> taken = service.take(
                 channel,
                 new PortService.Caller(encrypted, connection.peer(), connection.server(), connection.balancer()));

@@ -20,6 +20,8 @@ import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
 import org.trestle.net.Tally;
 import org.trestle.net.Transports;
+import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.BufferGuard;
 
 /** One address of a port that several services share. Any thread. */
 public final class SharedPort {
@@ -33,8 +35,14 @@ public final class SharedPort {
      * @param services who takes its connections; the first one gets those who do not say in TLS what they want
      * @param option that names the port, for the one who has to choose another one
      * @param proxies who sends a PROXY protocol version 2 header first
+     * @param buffers the budgets that its connections are charged to
      */
-    public record Settings(List<PortService> services, String option, Proxies proxies, SharedLimits limits) {}
+    public record Settings(
+            List<PortService> services, String option, Proxies proxies, SharedLimits limits, BufferBudgets buffers) {
+        public Settings(List<PortService> services, String option, Proxies proxies, SharedLimits limits) {
+            this(services, option, proxies, limits, BufferBudgets.standalone());
+        }
+    }
 
     /**
      * Addresses of proxies.
@@ -87,7 +95,7 @@ public final class SharedPort {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .handler(new AcceptGuard(arrivals))
-                .childHandler(new Initializer(parts, undecided))
+                .childHandler(new Initializer(parts, undecided, settings.buffers()))
                 .bind(address);
         CompletableFuture<SharedPort> listening = new CompletableFuture<>();
         bound.addListener(done -> {
@@ -108,8 +116,10 @@ public final class SharedPort {
     private static final class Initializer extends ChannelInitializer<Channel> {
         private final Parts parts;
         private final ChannelGroup open;
+        private final BufferBudgets buffers;
 
-        Initializer(Parts parts, ChannelGroup open) {
+        Initializer(Parts parts, ChannelGroup open, BufferBudgets buffers) {
+            this.buffers = buffers;
             this.parts = parts;
             this.open = open;
         }
@@ -128,7 +138,8 @@ public final class SharedPort {
             if (connection == null) {
                 return;
             }
-            channel.pipeline().addLast(new ProtocolDetector(connection, header(connection), false));
+            BufferGuard guard = BufferGuard.install(channel, buffers);
+            channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, header(connection), false)));
             open.add(channel);
             if (parts.admission().closed()) {
                 // the port was closed meanwhile, and whoever closed it may have missed this connection

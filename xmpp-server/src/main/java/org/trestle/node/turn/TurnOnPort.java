@@ -58,4 +58,9 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
     public @Nullable CompletionStage<Void> take(Channel channel, Caller caller) {
         return taker.adopt(channel, new RelayServer.Adopted(caller.encrypted(), caller.client(), caller.server()));
     }
+
+    @Override
+    public boolean limitsItsBuffers() {
+        return true;
+    }
 }

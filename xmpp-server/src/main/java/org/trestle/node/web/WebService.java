@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTls;
 import org.trestle.net.ServerKeys;
 import org.trestle.net.ServerTls;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.http.CrossOrigin;
 import org.trestle.net.http.HttpEvent;
 import org.trestle.net.http.HttpLimits;
@@ -52,6 +53,7 @@ public final class WebService {
     private final NodeConfig config;
     private final WebConfig web;
     private final EventLoopGroup loops;
+    private final BufferBudgets buffers;
     private final Desk desk;
     private final HttpServer server;
     private final HttpServer plain;
@@ -72,6 +74,7 @@ public final class WebService {
             NodeConfig config,
             WebConfig web,
             EventLoopGroup loops,
+            BufferBudgets buffers,
             ServerKeys keys,
             PrometheusMeterRegistry metrics,
             BooleanSupplier serving,
@@ -92,6 +95,7 @@ public final class WebService {
         this.config = parts.config();
         this.web = parts.web();
         this.loops = parts.loops();
+        this.buffers = parts.buffers();
         this.desk = new Desk(config.console());
         this.server = new HttpServer(
                 new HttpServer.Settings(routes(parts, desk), tls(parts), this::isProxy, HttpLimits.DEFAULT));
@@ -176,7 +180,11 @@ public final class WebService {
             return;
         }
         SharedPort.Settings settings = new SharedPort.Settings(
-                List.of(served), option, new SharedPort.Proxies(address -> false, this::isProxy), SharedLimits.DEFAULT);
+                List.of(served),
+                option,
+                new SharedPort.Proxies(address -> false, this::isProxy),
+                SharedLimits.DEFAULT,
+                buffers);
         for (InetAddress address :
                 Listening.of(List.of(config.listen().address())).addresses()) {
             try {

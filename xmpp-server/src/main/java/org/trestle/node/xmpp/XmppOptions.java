@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTls;
 import org.trestle.net.ServerKeys;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.ports.Listening;
 import org.trestle.node.shell.ConsoleException;
@@ -33,6 +34,7 @@ public final class XmppOptions {
     private final XmppConfig config;
     private final ExternalServices services;
     private final LoginWatch logins;
+    private final BufferBudgets buffers;
     private final PortTls clients;
     private final PortTls components;
 
@@ -48,12 +50,14 @@ public final class XmppOptions {
             ServerKeys keys,
             List<X509Certificate> authorities,
             ExternalServices services,
-            LoginWatch logins)
+            LoginWatch logins,
+            BufferBudgets buffers)
             throws ConsoleException {
         this.node = node;
         this.config = config;
         this.services = services;
         this.logins = logins;
+        this.buffers = buffers;
         try {
             this.clients =
                     new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
@@ -63,6 +67,11 @@ public final class XmppOptions {
             throw new ConsoleException(
                     "TLS cannot be spoken: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
         }
+    }
+
+    /** Returns the budgets that XMPP shares with the other ports of the node. */
+    public BufferBudgets buffers() {
+        return buffers;
     }
 
     /** How TLS is spoken with clients. */
@@ -117,7 +126,8 @@ public final class XmppOptions {
                 usual.closing(),
                 usual.writeLowWater(),
                 usual.writeHighWater(),
-                usual.maxWaiting());
+                usual.maxWaiting(),
+                buffers);
     }
 
     private SessionLimits sessions() {

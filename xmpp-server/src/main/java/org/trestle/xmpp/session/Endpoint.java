@@ -73,6 +73,7 @@ public abstract class Endpoint implements Source, StreamListener {
     public abstract Jid address();
 
     /** Returns the priority that {@link PeerPriorities} gave this endpoint when it was created on this node. */
+    @Override
     public final Priority priority() {
         return priority;
     }

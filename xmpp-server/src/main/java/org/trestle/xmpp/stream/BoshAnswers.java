@@ -52,4 +52,17 @@ final class BoshAnswers {
                 ? ""
                 : " report='" + lacking.rid + "' time='" + TimeUnit.NANOSECONDS.toMillis(now - lacking.at) + '\'';
     }
+
+    long bytes() {
+        long bytes = 0;
+        for (Answer answer : answers) {
+            bytes += answer.body.length + (answer.key == null ? 0 : answer.key.length());
+        }
+        return bytes;
+    }
+
+    /** Frees the cache. The session continues unless the client repeats a request. */
+    void clear() {
+        answers.clear();
+    }
 }

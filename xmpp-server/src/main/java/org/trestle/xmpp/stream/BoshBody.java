@@ -19,6 +19,8 @@ final class BoshBody {
     /** Numbers have to be exact in every client (XEP-0124 14.1). */
     private static final long LARGEST = (1L << 53) - 1;
 
+    private static final int ATTRIBUTE_OVERHEAD_BYTES = 96;
+
     private final Tokenizer tokenizer;
     private final StartTag tag;
     private final long rid;
@@ -46,6 +48,17 @@ final class BoshBody {
     private static long number(StartTag tag, String name, long other) {
         String text = tag.attribute(name);
         return text != null && text.matches("\\d{1,16}") ? Long.parseLong(text) : other;
+    }
+
+    /** Returns the memory that the unread content and the attributes occupy. */
+    long bytes() {
+        long bytes = tokenizer.capacity();
+        for (Attribute each : tag.attributes()) {
+            bytes += ATTRIBUTE_OVERHEAD_BYTES
+                    + each.name().length()
+                    + each.value().length();
+        }
+        return bytes;
     }
 
     long rid() {

@@ -12,7 +12,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
+import org.trestle.net.buffer.BufferGuard;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.xml.Element;
@@ -31,6 +33,7 @@ final class BoshStream implements Carrier {
     private final Inflow inflow;
     private final BoshTerms terms;
     private final BoshWindow window;
+    private final BoshBuffers buffers;
 
     private volatile EventLoop loop;
     private volatile boolean known;
@@ -40,6 +43,10 @@ final class BoshStream implements Carrier {
     private @Nullable ByteBuf unsaid;
     private @Nullable BufferWatch bufferWatch;
     private String attributes = "";
+
+    /** The attributes that report a response that the client has missed (XEP-0124 9.2). A new report replaces an unsent one. */
+    private String report = "";
+
     private boolean ending;
     /** The end has been said: who asks once more asks for a session that is not there. */
     private boolean ended;
@@ -76,6 +83,7 @@ final class BoshStream implements Carrier {
         this.since = now();
         this.terms = BoshTerms.of(first, client.isSecured());
         this.window = new BoshWindow(first.rid(), terms.requests());
+        this.buffers = new BoshBuffers(limits.buffers(), window, this::onLoop, this::abort);
         this.stream = new CarriedStream(this, limits, entrance.counters(), protocol);
         this.inflow = new Inflow(this::next, stream::take, on -> {});
     }
@@ -160,7 +168,7 @@ final class BoshStream implements Carrier {
             return false;
         }
         if (terms.acknowledged()) {
-            attributes += window.answered().acknowledged(body, now());
+            report = window.answered().acknowledged(body, now());
         }
         body.withLimits(known ? limits.afterAuthentication() : limits.beforeAuthentication());
         if (headerDue && (domain == null || body.restarts())) {
@@ -234,7 +242,7 @@ final class BoshStream implements Carrier {
     }
 
     private boolean isDue() {
-        return unsaid != null || !attributes.isEmpty() || ending || window.held() > terms.hold();
+        return unsaid != null || !attributes.isEmpty() || !report.isEmpty() || ending || window.held() > terms.hold();
     }
 
     /** Whether the oldest request that waits has not been read to its end. */
@@ -246,7 +254,10 @@ final class BoshStream implements Carrier {
 
     private void speak() {
 
-        byte[] body = BoshText.body(attributes + (terms.acknowledged() ? window.acknowledgement() : ""), unsaid);
+        // The attributes of the first response already include an acknowledgement.
+        String ack = terms.acknowledged() && !attributes.contains(" ack=") ? window.acknowledgement() : "";
+        byte[] body = BoshText.body(attributes + report + ack, unsaid);
+        report = "";
         unsaid = null;
         reportUnsaid();
         attributes = "";
@@ -261,6 +272,7 @@ final class BoshStream implements Carrier {
     /** One time limit runs: that of the request that waits, or of the next one that has to come. */
     private void limit() {
         cancel();
+        chargeBuffers();
         if (!over) {
             boolean none = window.held() == 0;
             long seconds = none ? patience : Math.max(1, terms.longest());
@@ -268,6 +280,15 @@ final class BoshStream implements Carrier {
                     () -> onLoop(none ? this::abort : this::late),
                     since + TimeUnit.SECONDS.toNanos(seconds) - now(),
                     TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void chargeBuffers() {
+        long beforeLogin = unsaid == null || stream.listener() != null ? 0 : unsaid.capacity();
+        if (beforeLogin > BufferGuard.MAX_UNREAD_BYTES && !ending) {
+            abort();
+        } else if (!over) {
+            buffers.update(beforeLogin);
         }
     }
 
@@ -375,6 +396,7 @@ final class BoshStream implements Carrier {
         reportUnsaid();
         cancel();
         window.end(BoshText.end("item-not-found"));
+        buffers.release();
         inflow.over();
         entrance.remove(stream);
         place.gone().run();
@@ -439,7 +461,13 @@ final class BoshStream implements Carrier {
     }
 
     @Override
+    public void priority(Priority priority) {
+        buffers.priority(priority);
+    }
+
+    @Override
     public void authenticated() {
+        buffers.priority(Priority.ANONYMOUS);
         known = true;
         place.ticket().authenticated();
     }

@@ -122,6 +122,18 @@ final class BoshWindow {
         return answered;
     }
 
+    /** Returns the memory that the early and the held requests occupy. */
+    long bytes() {
+        long bytes = 0;
+        for (Call call : early.values()) {
+            bytes += call.body().bytes();
+        }
+        for (Call call : held) {
+            bytes += call.body().bytes();
+        }
+        return bytes;
+    }
+
     /** Requests that wait for their answers. */
     int held() {
         return held.size();

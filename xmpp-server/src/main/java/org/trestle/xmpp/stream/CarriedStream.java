@@ -233,6 +233,7 @@ final class CarriedStream implements XmppStream {
             return false;
         }
         listener = above;
+        carrier.priority(above.priority());
         phase = Phase.OPEN;
         tasks.cancelDeadline();
         answer.run();

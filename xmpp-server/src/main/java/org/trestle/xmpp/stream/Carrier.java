@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
@@ -80,6 +81,9 @@ interface Carrier {
 
     /** The peer is known: it may send more at once, and counts no more among those who are not. */
     void authenticated();
+
+    /** Sets the priority with which the peer's buffers are charged. */
+    void priority(Priority priority);
 
     /** It may send stanzas of so many bytes, when that is more than usual. Browsers may not. */
     default void largestStanza(int bytes) {}

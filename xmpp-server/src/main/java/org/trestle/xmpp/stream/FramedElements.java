@@ -26,10 +26,14 @@ final class FramedElements {
     private static final byte[] DECLARATION = "<?xml".getBytes(StandardCharsets.US_ASCII);
     private static final int LONGEST_DECLARATION = 256;
 
+    /** The approximate size of the objects that hold one waiting frame. */
+    private static final int FRAME_OVERHEAD_BYTES = 128;
+
     private final Tokenizer tokenizer;
     private final Queue<ByteBuf> waiting = new ArrayDeque<>(0);
     private boolean headerDue = true;
     private boolean broken;
+    private long waitingBytes;
 
     FramedElements(XmlLimits limits) {
         tokenizer = new Tokenizer(limits);
@@ -40,6 +44,11 @@ final class FramedElements {
     /** The text of a frame, which is given away. */
     void append(ByteBuf frame) {
         waiting.add(frame);
+        waitingBytes += FRAME_OVERHEAD_BYTES + frame.capacity();
+    }
+
+    long bufferedBytes() {
+        return waitingBytes + tokenizer.capacity();
     }
 
     void withLimits(XmlLimits limits) {
@@ -55,6 +64,7 @@ final class FramedElements {
     @Nullable
     Token next() {
         for (ByteBuf frame = waiting.poll(); frame != null; frame = waiting.poll()) {
+            waitingBytes -= FRAME_OVERHEAD_BYTES + frame.capacity();
             Token token;
             try {
                 token = broken ? null : read(frame);
@@ -84,6 +94,7 @@ final class FramedElements {
         if (rest) {
             return violation("a frame holds one element only");
         }
+        tokenizer.next(); // Finding nothing more makes the tokenizer release a large buffer.
         StartTag tag = child.tag();
         if (tag.is("close", FRAMING)) {
             return new Token.Close();
@@ -120,5 +131,6 @@ final class FramedElements {
     void discard() {
         waiting.forEach(ByteBuf::release);
         waiting.clear();
+        waitingBytes = 0;
     }
 }

@@ -15,10 +15,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
+import org.trestle.net.buffer.BufferGuard;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
@@ -38,6 +41,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     private final Output output = new Output(this::context, false);
 
     private @Nullable ChannelHandlerContext context;
+    private @Nullable BufferGuard guard;
     private XmlLimits now;
 
     StreamHandler(
@@ -57,7 +61,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
         this.stream = new CarriedStream(this, limits, counters, protocol);
         this.now = limits.beforeAuthentication();
         this.tokenizer = new Tokenizer(now);
-        this.inflow = new Inflow(tokenizer::next, stream::take, this::read);
+        this.inflow = new Inflow(this::next, stream::take, this::read);
     }
 
     CarriedStream stream() {
@@ -72,6 +76,14 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
         return known;
     }
 
+    private @Nullable Token next() {
+        Token token = tokenizer.next();
+        if (token == null && guard != null) {
+            guard.update();
+        }
+        return token;
+    }
+
     private void read(boolean on) {
         context().channel().config().setAutoRead(on);
     }
@@ -79,6 +91,8 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         this.context = context;
+        guard = BufferGuard.install(context.channel(), limits.buffers());
+        guard.measure(tokenizer::capacity);
         stream.connected();
     }
 
@@ -275,7 +289,18 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     }
 
     @Override
+    public void priority(Priority priority) {
+        if (guard != null) {
+            guard.charge(BufferGuard.Output.SESSION);
+            guard.priority(priority);
+        }
+    }
+
+    @Override
     public void authenticated() {
+        if (guard != null) {
+            guard.priority(Priority.ANONYMOUS);
+        }
         ticket.authenticated();
         now = limits.afterAuthentication();
         tokenizer.withLimits(now);

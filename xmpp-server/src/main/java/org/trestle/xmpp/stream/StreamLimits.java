@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import java.time.Duration;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
@@ -19,6 +20,7 @@ import org.trestle.xmpp.xml.XmlLimits;
  * @param writeLowWater bytes waiting below which a slow peer counts as keeping up again
  * @param writeHighWater bytes waiting above which a peer counts as slow
  * @param maxWaiting bytes waiting above which a peer that does not read is given up
+ * @param buffers the node-wide budgets for incomplete input and for output before login
  */
 public record StreamLimits(
         XmlLimits beforeAuthentication,
@@ -30,7 +32,8 @@ public record StreamLimits(
         Duration closing,
         int writeLowWater,
         int writeHighWater,
-        int maxWaiting) {
+        int maxWaiting,
+        BufferBudgets buffers) {
 
     /** What is right when nobody says otherwise. */
     public static final StreamLimits DEFAULT = new StreamLimits(
@@ -44,6 +47,32 @@ public record StreamLimits(
             64 * 1024,
             256 * 1024,
             8 * 1024 * 1024);
+
+    /** Creates limits with budgets that no other port shares. */
+    public StreamLimits(
+            XmlLimits beforeAuthentication,
+            XmlLimits afterAuthentication,
+            int maxConnections,
+            int maxUnauthenticatedPerPeer,
+            Duration tlsHandshake,
+            Duration authentication,
+            Duration closing,
+            int writeLowWater,
+            int writeHighWater,
+            int maxWaiting) {
+        this(
+                beforeAuthentication,
+                afterAuthentication,
+                maxConnections,
+                maxUnauthenticatedPerPeer,
+                tlsHandshake,
+                authentication,
+                closing,
+                writeLowWater,
+                writeHighWater,
+                maxWaiting,
+                BufferBudgets.standalone());
+    }
 
     public StreamLimits {
         if (maxConnections < 1 || maxUnauthenticatedPerPeer < 1) {

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
@@ -36,5 +37,10 @@ public interface StreamListener {
     /** How the stanzas of this stream are acknowledged, or null when they cannot be. */
     default @Nullable StreamManagement management() {
         return null;
+    }
+
+    /** Returns the priority of the peer in the budgets for buffers. */
+    default Priority priority() {
+        return Priority.ANONYMOUS;
     }
 }

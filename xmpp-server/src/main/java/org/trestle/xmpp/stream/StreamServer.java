@@ -19,6 +19,7 @@ import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
 import org.trestle.net.SwitchableListener;
 import org.trestle.net.Transports;
+import org.trestle.net.buffer.BufferGuard;
 
 /**
  * One port with streams on it, of either kind; {@link ClientListener} and {@link ComponentListener} open one. Or none, for
@@ -135,7 +136,7 @@ public final class StreamServer {
                     ? context.newHandler(channel.alloc())
                     : context.newHandler(channel.alloc(), domain, XMPP_PORT);
             handler.setHandshakeTimeout(limits.tlsHandshake().toMillis(), TimeUnit.MILLISECONDS);
-            return handler;
+            return BufferGuard.install(channel, limits.buffers()).watch(handler);
         }
     }
 

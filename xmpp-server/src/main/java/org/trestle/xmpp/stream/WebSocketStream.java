@@ -18,10 +18,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
+import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.http.WebSocketMessages;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /** Carries a stream over a WebSocket: one document in each message (RFC 7395). */
@@ -43,6 +47,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     private final Output output = new Output(this::context, true);
 
     private @Nullable ChannelHandlerContext context;
+    private @Nullable BufferGuard guard;
 
     /** {@code known}: called once the client has logged in. */
     WebSocketStream(
@@ -59,7 +64,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
         this.known = known;
         this.stream = new CarriedStream(this, limits, entrance.counters(), protocol);
         this.elements = new FramedElements(limits.beforeAuthentication());
-        this.inflow = new Inflow(elements::next, stream::take, this::read);
+        this.inflow = new Inflow(this::next, stream::take, this::read);
     }
 
     CarriedStream stream() {
@@ -74,6 +79,14 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
         return there;
     }
 
+    private @Nullable Token next() {
+        Token token = elements.next();
+        if (token == null && guard != null) {
+            guard.update();
+        }
+        return token;
+    }
+
     private void read(boolean on) {
         context().channel().config().setAutoRead(on);
     }
@@ -83,6 +96,9 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         this.context = context;
+        guard = BufferGuard.install(context.channel(), limits.buffers());
+        WebSocketMessages messages = context.pipeline().get(WebSocketMessages.class);
+        guard.measure(() -> elements.bufferedBytes() + (messages == null ? 0 : messages.bufferedBytes()));
         context.channel().config().setWriteBufferWaterMark(StreamServer.waterMark(limits));
         stream.connected();
         if (!entrance.add(stream)) {
@@ -274,7 +290,18 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     }
 
     @Override
+    public void priority(Priority priority) {
+        if (guard != null) {
+            guard.charge(BufferGuard.Output.SESSION);
+            guard.priority(priority);
+        }
+    }
+
+    @Override
     public void authenticated() {
+        if (guard != null) {
+            guard.priority(Priority.ANONYMOUS);
+        }
         ticket.authenticated();
         known.run();
         elements.withLimits(limits.afterAuthentication());

@@ -250,4 +250,9 @@ public final class Tokenizer {
         start = 0;
         end = held;
     }
+
+    /** Returns the size of the buffer, which can be larger than the input that it holds. */
+    public int capacity() {
+        return buffer.length;
+    }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerKeys;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
@@ -57,7 +58,8 @@ final class XmppOptionsTest {
                         keys,
                         List.of(),
                         ExternalServices.NONE,
-                        LoginWatch.NONE)
+                        LoginWatch.NONE,
+                        BufferBudgets.standalone())
                 .settings(Listening.of(List.of(listen)));
     }
 }

@@ -2,11 +2,15 @@ package org.trestle.xmpp.stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
@@ -236,5 +241,65 @@ final class BoshStreamTest {
         assertTrue(open("").contains(" sid="));
         rid++;
         assertTrue(open("").contains("condition='bad-request'"));
+    }
+
+    private BufferBudgets limitInputTo(long bytes) {
+        BufferBudgets budgets = BufferBudgets.of(bytes, bytes, 1, new SimpleMeterRegistry());
+        StreamLimits usual = StreamLimits.DEFAULT;
+        StreamLimits limits = new StreamLimits(
+                usual.beforeAuthentication(),
+                usual.afterAuthentication(),
+                usual.maxConnections(),
+                usual.maxUnauthenticatedPerPeer(),
+                usual.tlsHandshake(),
+                usual.authentication(),
+                usual.closing(),
+                usual.writeLowWater(),
+                usual.writeHighWater(),
+                usual.maxWaiting(),
+                budgets);
+        streams = new WebStreams(clock.eventLoop(), new ClientSettings(true, 3, limits), host);
+        return budgets;
+    }
+
+    @Test
+    void shedsSessionsThatParkRequestsOutOfOrder() {
+        BufferBudgets budgets = limitInputTo(50_000);
+        List<Request> parked = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            open("");
+            parked.add(request(rid + 2, "", " ".repeat(20_000)));
+        }
+        assertEquals(2, parked.stream().filter(Request::waits).count());
+        assertEquals(LOST, parked.get(0).answer());
+        clock.advanceTimeBy(5, TimeUnit.MINUTES);
+        clock.runScheduledPendingTasks();
+        clock.runPendingTasks();
+        assertEquals(0, budgets.input().used());
+    }
+
+    @Test
+    void shedsCachedResponsesWithoutEndingSession() {
+        BufferBudgets budgets = limitInputTo(50_000);
+        logIn("");
+        for (int i = 0; i < 3; i++) {
+            say("x".repeat(30_000));
+            assertTrue(next("", "").answer().length() > 30_000);
+            assertEquals(i != 1, budgets.input().used() > 30_000);
+        }
+    }
+
+    /** Each request reports a missed response, and each loses its connection before the report can be sent. */
+    @Test
+    void unsentReportsDoNotAccumulate() {
+        logIn("ack='1'");
+        for (int i = 0; i < 3; i++) {
+            streams.bosh(
+                    (BODY + " sid='" + sid + "' rid='" + ++rid + "' ack='100'/>").getBytes(StandardCharsets.UTF_8),
+                    client,
+                    CompletableFuture.completedFuture(null));
+            clock.runPendingTasks();
+        }
+        assertNotNull(Element.parse(next("ack='100'", "").answer()).attribute("report"));
     }
 }

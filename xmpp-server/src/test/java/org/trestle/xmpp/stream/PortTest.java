@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslContext;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +38,7 @@ import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.net.Admission;
 import org.trestle.net.ServerTls;
 import org.trestle.net.Transports;
+import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.xml.Element;
@@ -423,5 +426,37 @@ final class PortTest {
 
     private static <T> T await(CompletionStage<T> stage) {
         return stage.toCompletableFuture().orTimeout(90, TimeUnit.SECONDS).join();
+    }
+
+    @Test
+    void incompleteElementsOfManyConnectionsShareOneBudget() throws Exception {
+        BufferBudgets budgets = BufferBudgets.of(20_000, 20_000, 1, new SimpleMeterRegistry());
+        StreamLimits usual = StreamLimits.DEFAULT;
+        StreamLimits limits = new StreamLimits(
+                usual.beforeAuthentication(),
+                usual.afterAuthentication(),
+                usual.maxConnections(),
+                usual.maxUnauthenticatedPerPeer(),
+                usual.tlsHandshake(),
+                usual.authentication(),
+                usual.closing(),
+                usual.writeLowWater(),
+                usual.writeHighWater(),
+                usual.maxWaiting(),
+                budgets);
+        ClientSettings settings = new ClientSettings(false, 3, limits);
+        try (WireClient hostile = client(settings);
+                WireClient honest = client(settings)) {
+            hostile.startTls("xmpp-client");
+            hostile.login("juliet", "hostile");
+            assertThrows(
+                    SocketException.class,
+                    () -> hostile.send("<message><body>" + "a".repeat(30_000))
+                            .socket()
+                            .getInputStream()
+                            .read());
+            honest.startTls("xmpp-client");
+            honest.login("juliet", "honest");
+        }
     }
 }

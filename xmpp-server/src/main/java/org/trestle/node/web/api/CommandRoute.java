@@ -6,6 +6,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -73,6 +74,14 @@ public final class CommandRoute implements JsonRoute {
     @Override
     public int mostContent() {
         return CONTENT;
+    }
+
+    @Override
+    public CompletionStage<Optional<HttpAnswer>> authorizeBody(HttpRequest head) {
+        return administrators
+                .only(head, Verb.Right.LOOK, caller -> HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.CONTINUE)))
+                .thenApply(answer ->
+                        answer.status().equals(HttpResponseStatus.CONTINUE) ? Optional.empty() : Optional.of(answer));
     }
 
     @Override

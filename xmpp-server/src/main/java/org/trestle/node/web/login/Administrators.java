@@ -78,8 +78,10 @@ public final class Administrators {
         if (Origins.isForeign(request, token != null)) {
             return HttpRoute.now(foreign());
         }
-        Function<Caller, CompletionStage<HttpAnswer>> admitted =
-                caller -> caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(onlyLooks(caller));
+        Function<Caller, CompletionStage<HttpAnswer>> admitted = caller -> {
+            request.reserve().run();
+            return caller.right().covers(needed) ? then.apply(caller) : HttpRoute.now(onlyLooks(caller));
+        };
         if (token != null) {
             Caller caller = loggedIn(token);
             return caller == null

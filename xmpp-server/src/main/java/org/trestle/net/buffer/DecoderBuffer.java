@@ -1,0 +1,75 @@
+package org.trestle.net.buffer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Measures the buffer in which a netty decoder keeps an incomplete frame. Confined to the connection's event loop. */
+final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
+    private final ByteToMessageDecoder decoder;
+    private final BooleanSupplier reading;
+
+    /** Retained until the end of the current read, so that it is not recycled before it has been measured. */
+    private @Nullable ByteBuf latest;
+
+    private int bytes;
+
+    /** @param reading whether a read is in progress, at the end of which {@link #bytes} is called */
+    DecoderBuffer(ByteToMessageDecoder decoder, BooleanSupplier reading) {
+        this.decoder = decoder;
+        this.reading = reading;
+    }
+
+    /** Always merges, because a composite of tiny segments would occupy far more than its capacity. */
+    @Override
+    public ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf cumulation, ByteBuf in) {
+        settle();
+        ByteBuf merged = merge(allocator, cumulation, in);
+        bytes = merged.capacity();
+        if (reading.getAsBoolean()) {
+            latest = merged.retain();
+        }
+        return merged;
+    }
+
+    /** Unlike netty's merging, this drops the bytes that have been decoded whenever the buffer has to grow. */
+    private static ByteBuf merge(ByteBufAllocator allocator, ByteBuf cumulation, ByteBuf in) {
+        if (!cumulation.isReadable() || in.readableBytes() <= cumulation.writableBytes()) {
+            return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, cumulation, in);
+        }
+        try {
+            int length = cumulation.readableBytes() + in.readableBytes();
+            ByteBuf merged = allocator.buffer(length + cumulation.readableBytes() / 2);
+            merged.writeBytes(cumulation).writeBytes(in);
+            cumulation.release();
+            return merged;
+        } finally {
+            in.release();
+        }
+    }
+
+    private void settle() {
+        ByteBuf buffer = latest;
+        latest = null;
+        if (buffer != null) {
+            bytes = buffer.isReadable() ? buffer.capacity() : 0;
+            buffer.release();
+        }
+    }
+
+    /** Returns the size of the buffer, or 0 once the decoder has been removed from the pipeline. */
+    int bytes(ChannelPipeline pipeline) {
+        settle();
+        if (bytes > 0 && pipeline.context(decoder) == null) {
+            bytes = 0;
+        }
+        return bytes;
+    }
+
+    boolean isRemoved(ChannelPipeline pipeline) {
+        return latest == null && pipeline.context(decoder) == null;
+    }
+}

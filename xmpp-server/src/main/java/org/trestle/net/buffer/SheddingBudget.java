@@ -1,0 +1,131 @@
+package org.trestle.net.buffer;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+
+/**
+ * A budget for memory that is already in use when it is charged. Instead of refusing the latest consumer, it sheds the largest
+ * consumer of the lowest priority, and the oldest among equals. Thread-safe.
+ */
+public final class SheddingBudget {
+    /** A priority that uses less than this fraction of the limit is spared, so that higher priorities cannot lock it out. */
+    private static final int SPARED_FRACTION = 8;
+
+    private static final Comparator<Account> SHED_FIRST = Comparator.<Account>comparingLong(account -> -account.amount)
+            .thenComparingLong(account -> account.sequence);
+
+    private final Budget budget;
+    private final Object lock = new Object();
+    private final Map<Priority, Tier> tiers = new EnumMap<>(Priority.class);
+    private long sequence;
+
+    /** The accounts of one priority that have something charged. */
+    private static final class Tier {
+        final NavigableSet<Account> accounts = new TreeSet<>(SHED_FIRST);
+        long total;
+    }
+
+    public SheddingBudget(Resource resource, long limit, MeterRegistry registry) {
+        this.budget = new Budget(resource, limit, registry);
+    }
+
+    /**
+     * Opens an account with nothing charged. The owner must set it to 0 when the memory is freed.
+     *
+     * @param shed frees the memory; it runs on any thread and must not block
+     */
+    public Account open(Runnable shed) {
+        return new Account(shed);
+    }
+
+    public long used() {
+        return budget.used();
+    }
+
+    /** The use of one consumer. Only one thread at a time may update it. */
+    public final class Account {
+        private final Runnable shed;
+        private volatile long amount;
+        private Priority priority = Priority.UNAUTHENTICATED;
+        private long sequence;
+
+        private Account(Runnable shed) {
+            this.shed = shed;
+        }
+
+        /** Records the current use, which may shed this or other consumers. {@link Priority#RESERVED} is never shed. */
+        public void set(long current, Priority trust) {
+            if (current == amount && (current == 0 || trust == priority)) {
+                return;
+            }
+            List<Account> victims = new ArrayList<>(0);
+            synchronized (lock) {
+                remove(this);
+                priority = trust;
+                add(this, current);
+                for (Account victim = nextVictim(); victim != null; victim = nextVictim()) {
+                    remove(victim);
+                    victims.add(victim);
+                }
+            }
+            for (Account victim : victims) {
+                budget.recordRefusal();
+                victim.shed.run();
+            }
+        }
+
+        public void clear() {
+            set(0, priority);
+        }
+    }
+
+    private Tier tier(Priority priority) {
+        return tiers.computeIfAbsent(priority, unused -> new Tier());
+    }
+
+    private void add(Account account, long amount) {
+        if (amount > 0) {
+            account.amount = amount;
+            account.sequence = sequence++;
+            tier(account.priority).accounts.add(account);
+            tier(account.priority).total += amount;
+            budget.acquire(amount);
+        }
+    }
+
+    private void remove(Account account) {
+        if (account.amount > 0) {
+            tier(account.priority).accounts.remove(account);
+            tier(account.priority).total -= account.amount;
+            budget.release(account.amount);
+            account.amount = 0;
+        }
+    }
+
+    private @Nullable Account nextVictim() {
+        if (budget.used() <= budget.limit()) {
+            return null;
+        }
+        Tier lowest = null;
+        for (Priority priority : Priority.values()) {
+            Tier tier = tier(priority);
+            if (priority != Priority.RESERVED && tier.total > 0) {
+                if (tier.total > budget.limit() / SPARED_FRACTION) {
+                    return tier.accounts.first();
+                }
+                lowest = lowest == null ? tier : lowest;
+            }
+        }
+        return lowest == null ? null : lowest.accounts.first();
+    }
+}

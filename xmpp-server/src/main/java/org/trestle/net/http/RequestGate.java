@@ -1,0 +1,107 @@
+package org.trestle.net.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Feeds the HTTP decoder in small pieces, and stops while a request is being answered. Without it, one read of pipelined requests
+ * would become thousands of objects. The socket is read only while nothing is queued here, which still lets the server notice that
+ * a waiting client has left.
+ */
+final class RequestGate extends ChannelDuplexHandler {
+    private static final int PIECE_BYTES = 1024;
+
+    private final Deque<ByteBuf> queue = new ArrayDeque<>(2);
+    private final BooleanSupplier open;
+
+    private @Nullable ChannelHandlerContext context;
+    private long queuedBytes;
+    private long fedBytes;
+    private boolean feeding;
+    private boolean paused;
+
+    /** @param open whether the connection is ready for more input; call {@link #feed} when that becomes true */
+    RequestGate(BooleanSupplier open) {
+        this.open = open;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        context = added;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext unused, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        queue.add(bytes);
+        queuedBytes += bytes.capacity();
+        feed();
+    }
+
+    /** The decoder asks for more input whenever it has produced no message, which would defeat the backpressure. */
+    @Override
+    public void read(ChannelHandlerContext here) {
+        if (!paused) {
+            here.read();
+        }
+    }
+
+    void feed() {
+        ChannelHandlerContext here = context;
+        if (feeding || here == null) {
+            return;
+        }
+        feeding = true;
+        try {
+            while (!queue.isEmpty() && open.getAsBoolean()) {
+                ByteBuf first = queue.element();
+                int length = Math.min(PIECE_BYTES, first.readableBytes());
+                // A slice would keep the whole buffer alive for as long as the decoder holds an incomplete line.
+                ByteBuf piece = here.alloc().buffer(length).writeBytes(first, length);
+                if (!first.isReadable()) {
+                    queuedBytes -= first.capacity();
+                    queue.remove().release();
+                }
+                fedBytes += length;
+                here.fireChannelRead(piece);
+            }
+        } finally {
+            feeding = false;
+        }
+        pause(here, !queue.isEmpty());
+    }
+
+    private void pause(ChannelHandlerContext here, boolean wanted) {
+        if (wanted != paused) {
+            paused = wanted;
+            here.channel().config().setAutoRead(!wanted);
+        }
+    }
+
+    /** Returns the memory that the queued input occupies. */
+    long queuedBytes() {
+        return queuedBytes;
+    }
+
+    /** Returns how much has been passed to the decoder since the connection began. */
+    long fedBytes() {
+        return fedBytes;
+    }
+
+    /** Discards the queue. A client must not send WebSocket frames before the response to its upgrade (RFC 6455 4.1). */
+    @Override
+    public void handlerRemoved(ChannelHandlerContext here) {
+        context = null;
+        queue.forEach(ByteBuf::release);
+        queue.clear();
+        queuedBytes = 0;
+        if (here.channel().isActive()) {
+            pause(here, false);
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package org.trestle.net.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoopGroup;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.http.WebSocket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.net.Transports;
+import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.SharedPort;
+
+/** Clients that do not read their responses or do not finish their requests, on a real port. */
+@Timeout(60)
+final class HttpBuffersTest {
+    /** Larger than the socket buffers. */
+    private static final byte[] LARGE = new byte[8 << 20];
+
+    private static final String UPGRADE =
+            "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: test\r\n"
+                    + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+
+    private final EventLoopGroup loops = Transports.group(2, "buffers-test");
+    private final MeterRegistry registry = new SimpleMeterRegistry();
+    private final BufferBudgets budgets = BufferBudgets.of(256 * 1024, 20 << 20, 12, registry);
+    private final List<Socket> sockets = new ArrayList<>();
+    private HttpServer server;
+    private SharedPort port;
+
+    private static final class Route implements HttpRoute {
+        @Override
+        public boolean serves(String path) {
+            return true;
+        }
+
+        @Override
+        public int mostContent() {
+            return 100_000;
+        }
+
+        @Override
+        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+            if (request.parameter("operator") != null) {
+                request.reserve().run();
+            }
+            return HttpRoute.now(HttpAnswer.of(
+                    HttpResponseStatus.OK, "text/plain", request.path().equals("/large") ? LARGE : new byte[0]));
+        }
+
+        @Override
+        public WebSocket webSocket() {
+            return new WebSocket("test", 100_000, 100_000, (request, link) -> new ChannelInboundHandlerAdapter());
+        }
+    }
+
+    @BeforeEach
+    void listen() {
+        server = new HttpServer(new HttpServer.Settings(
+                List.of(new Route()),
+                () -> {
+                    throw new IllegalStateException("this test does not use TLS");
+                },
+                address -> false,
+                new HttpLimits(100, 100, 8192, 16_384, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5))));
+        port = SharedPort.open(
+                        loops,
+                        new InetSocketAddress("127.0.0.1", 0),
+                        new SharedPort.Settings(
+                                List.of(server), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT, budgets))
+                .toCompletableFuture()
+                .join();
+    }
+
+    @AfterEach
+    void everythingIsReleased() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        await(() -> budgets.input().used()
+                        + budgets.output().used()
+                        + budgets.httpConnections().used()
+                == 0);
+        assertEquals(0, server.counters().total(HttpEvent.INTERNAL_ERROR));
+        server.close();
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() < deadline, "the condition was not reached in time");
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+        }
+    }
+
+    private Socket send(String text) throws IOException {
+        Socket socket = new Socket();
+        sockets.add(socket);
+        socket.setReceiveBufferSize(4096);
+        socket.connect(port.address());
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
+        return socket;
+    }
+
+    private static String get(String target, String headers) {
+        return "GET " + target + " HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n";
+    }
+
+    /** Reads the head of a response and returns its status code. */
+    private static String status(Socket socket) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            int next = socket.getInputStream().read();
+            assertTrue(next >= 0, "the connection was closed");
+            head.append((char) next);
+        }
+        return head.substring(9, 12);
+    }
+
+    private double shed(Resource resource) {
+        return registry.get(Budget.REFUSED_METER)
+                .tag(Budget.TAG, resource.id())
+                .counter()
+                .count();
+    }
+
+    @Test
+    void doesNotAnswerPipelinedRequestsUntilResponseIsRead() throws Exception {
+        Socket socket = send(get("/large", "").repeat(5));
+        for (int answered = 1; answered <= 5; answered++) {
+            assertEquals("200", status(socket));
+            assertEquals(answered, server.counters().total(HttpEvent.REQUEST));
+            socket.getInputStream().skipNBytes(LARGE.length);
+        }
+    }
+
+    @Test
+    void answersEveryPipelinedRequestOfClientThatReads() throws Exception {
+        Socket socket = send(get("/", "").repeat(2000));
+        for (int i = 0; i < 2000; i++) {
+            assertEquals("200", status(socket));
+        }
+    }
+
+    @Test
+    void shedsUnreadResponsesOfStrangersButNotOfOperators() throws Exception {
+        Socket operator = send(get("/large?operator", ""));
+        assertEquals("200", status(operator));
+        for (int i = 0; i < 4; i++) {
+            send(get("/large", ""));
+        }
+        await(() -> shed(Resource.UNREAD_RESPONSES) == 3 && server.connections() == 2);
+        operator.getInputStream().skipNBytes(LARGE.length);
+    }
+
+    @Test
+    void shedsIncompleteRequestsAndServesSmallOnes() throws Exception {
+        for (int i = 0; i < 8; i++) {
+            send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n" + "a".repeat(30_000));
+        }
+        await(() -> shed(Resource.INPUT_BUFFERS) >= 4);
+        assertEquals("200", status(send(get("/", ""))));
+    }
+
+    @Test
+    void limitsIdleConnections() throws Exception {
+        for (int i = 0; i < 20; i++) {
+            assertEquals("200", status(send(get("/", ""))));
+        }
+        await(() -> server.connections() == 12);
+    }
+
+    @Test
+    void refusesMalformedHeadsWithoutInternalError() throws Exception {
+        assertEquals("431", status(send(get("/", "a:\r\n".repeat(LimitedHeaders.MAX_FIELDS)))));
+        assertEquals("400", status(send(get("/", UPGRADE))));
+        assertEquals("400", status(send("GET / HTTP/1.1\r\nHost: [..]\r\n\r\n")));
+    }
+
+    private Socket webSocket() throws IOException {
+        Socket socket = send(get("/", "Sec-WebSocket-Protocol: other\r\nConnection: Upgrade\r\n" + UPGRADE));
+        assertEquals("101", status(socket));
+        return socket;
+    }
+
+    @Test
+    void keepsOnePongForClientThatDoesNotRead() throws Exception {
+        Socket socket = webSocket();
+        byte[] pings = ("\u0089\u00fd\0\0\0\0" + "p".repeat(125)).repeat(1000).getBytes(StandardCharsets.ISO_8859_1);
+        for (int i = 0; i < 150; i++) {
+            socket.getOutputStream().write(pings);
+            assertTrue(budgets.output().used() < 1024);
+        }
+        await(() -> budgets.output().used() > 0);
+        assertEquals(1, server.connections());
+    }
+
+    @Test
+    void shedsIncompleteWebSocketMessages() throws Exception {
+        for (int i = 0; i < 8; i++) {
+            // Half of the clients stop within a frame, and the others after the first fragment.
+            String frame = "\u0001\u00fe\u00ea\u0060\0\0\0\0" + "a".repeat(60_000 - i % 2);
+            webSocket().getOutputStream().write(frame.getBytes(StandardCharsets.ISO_8859_1));
+        }
+        await(() -> shed(Resource.INPUT_BUFFERS) >= 4 && server.connections() <= 4);
+    }
+}
