@@ -1,4 +1,7 @@
-/** The TURN relay (RFC 8656) that every node bundles. Imports nothing of ours, so that it runs alone too. */
+/**
+ * The TURN relay (RFC 8656) that every node includes. It imports no other Trestle module, so it can also run on its
+ * own.
+ */
 @NullMarked
 package org.trestle.turn;
 

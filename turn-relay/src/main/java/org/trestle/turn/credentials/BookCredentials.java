@@ -15,8 +15,8 @@ import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
 /**
- * Answers a relay from the book of the moment. A name that is time-limited counts for the quotas as the name after the
- * colon, so that fresh credentials do not make a fresh quota. Any thread.
+ * Looks up credentials for a relay in the current {@link CredentialBook}. For quotas, a time-limited username counts as
+ * the name after its colon, so that new credentials do not give a user a new quota. Thread-safe.
  */
 public final class BookCredentials implements RelayCredentials {
     private final Supplier<CredentialBook> book;
@@ -24,7 +24,10 @@ public final class BookCredentials implements RelayCredentials {
     private final LongSupplier clock;
     private volatile Hashes hashes;
 
-    /** The users of a book by USERHASH. Names that are time-limited cannot be among them: nobody knows them before. */
+    /**
+     * The static users of one snapshot, indexed by USERHASH. Time-limited usernames cannot be indexed because they are
+     * not known in advance.
+     */
     private record Hashes(CredentialBook book, Map<String, StaticUser> users) {}
 
     /** @param clock the wall clock in milliseconds since 1970 */
@@ -67,7 +70,7 @@ public final class BookCredentials implements RelayCredentials {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // a book is immutable: the same object is the quick question
+    @SuppressWarnings("ReferenceEquality") // snapshots are immutable, so identity is a cheap test for a change
     public Answer byHash(byte[] userHash) {
         CredentialBook now = book.get();
         Hashes known = hashes;
@@ -108,7 +111,7 @@ public final class BookCredentials implements RelayCredentials {
         };
     }
 
-    /** The long-term keys of one password; made when they are asked for. */
+    /** The long-term keys of one password, derived on demand. */
     private record PasswordKey(byte[] username, String realm, Candidate candidate) implements Key {
         @Override
         public String label() {

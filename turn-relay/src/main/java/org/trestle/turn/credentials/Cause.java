@@ -1,21 +1,21 @@
 package org.trestle.turn.credentials;
 
-/** Why credentials were refused. Peers never learn which one it was: all of them are the same 401 on the wire. */
+/** The reason why credentials were refused. Clients never learn the reason: they receive the same 401 in every case. */
 public enum Cause {
     UNKNOWN_USER("unknown-user"),
     WRONG_PASSWORD("wrong-password"),
     EXPIRED("expired"),
 
-    /** Expired so recently that a clock may be the reason. */
+    /** The credentials expired so recently that clock skew may be the cause. */
     CLOCK_OFF("clock-off"),
 
-    /** Made with a shared key that is valid no longer. */
+    /** The credentials were derived from a retired shared key. */
     OLD_KEY("old-key"),
 
-    /** Handed out before its user was revoked. */
+    /** The credentials were issued before their user was revoked. */
     REVOKED("revoked"),
 
-    /** Good, but the operator wants no time-limited credentials now. */
+    /** The credentials are valid, but the operator has disabled time-limited credentials. */
     SWITCHED_OFF("switched-off");
 
     private final String word;
@@ -24,7 +24,7 @@ public enum Cause {
         this.word = word;
     }
 
-    /** For counters and logs; never changes. */
+    /** Returns the stable label used in counters and logs. */
     public String word() {
         return word;
     }

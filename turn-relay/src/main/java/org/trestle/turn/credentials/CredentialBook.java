@@ -10,26 +10,30 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All credentials of a moment. Immutable: a change makes another book, which counts from the next request on.
+ * An immutable snapshot of all TURN credentials. A change creates a new snapshot, which applies from the next request
+ * on.
  *
- * @param users static users by name
- * @param keys shared keys, the newest first, retired ones among them
- * @param revoked whose time-limited credentials were taken back, by name
- * @param timeLimited whether time-limited credentials are made and accepted; keys stay as they are while they are not
+ * @param users the static users by name
+ * @param keys the shared keys, newest first, including retired keys
+ * @param revoked the revocations of time-limited credentials by user name
+ * @param timeLimited whether time-limited credentials are issued and accepted; disabling them leaves the keys unchanged
  */
 public record CredentialBook(
         Map<String, StaticUser> users, List<SharedKey> keys, Map<String, Revocation> revoked, boolean timeLimited) {
 
-    /** Credentials that expired less than this ago may be new ones, made by a clock that is behind. */
+    /** Credentials that expired less than this long ago may have just been issued by a host whose clock is behind. */
     public static final Duration CLOCKS_DIFFER = Duration.ofMinutes(5);
 
-    /** The most keys that are kept, retired ones among them: one HMAC each per request of a time-limited name. */
+    /**
+     * The maximum number of keys kept, including retired keys. Each key costs one HMAC per request with a time-limited
+     * username.
+     */
     public static final int MOST_KEYS = 8;
 
     private static final String OFF =
             "time-limited credentials are switched off (\"turn short_term_credentials_mode enable\")";
 
-    /** Nobody is let in. */
+    /** A snapshot that accepts no credentials. */
     public static final CredentialBook EMPTY = new CredentialBook(Map.of(), List.of(), Map.of());
 
     public CredentialBook {
@@ -40,12 +44,12 @@ public record CredentialBook(
         revoked = Map.copyOf(revoked);
     }
 
-    /** A book in which time-limited credentials are good. */
+    /** Creates a snapshot with time-limited credentials enabled. */
     public CredentialBook(Map<String, StaticUser> users, List<SharedKey> keys, Map<String, Revocation> revoked) {
         this(users, keys, revoked, true);
     }
 
-    /** A book of static users only. */
+    /** Creates a snapshot that contains only static users. */
     public static CredentialBook of(List<StaticUser> users) {
         Map<String, StaticUser> byName = new HashMap<>();
         users.forEach(user -> byName.put(user.name(), user));
@@ -53,8 +57,8 @@ public record CredentialBook(
     }
 
     /**
-     * The passwords that {@code username} may have, the likelier first; none when nobody has this name. The first one that
-     * fits the request decides.
+     * Returns the possible passwords for {@code username}, most likely first, or an empty list if the user is unknown.
+     * The first password that matches the request determines the result.
      */
     public List<Candidate> candidates(String username, Instant now) {
         StaticUser user = users.get(username);
@@ -73,7 +77,7 @@ public record CredentialBook(
         return candidates;
     }
 
-    /** Why nothing fits: for a request whose MESSAGE-INTEGRITY none of the {@link #candidates} explains. */
+    /** Explains the refusal of a request whose MESSAGE-INTEGRITY matches none of the {@link #candidates}. */
     public CredentialRefusal mismatch(String username, Instant now) {
         if (users.containsKey(username)) {
             return new CredentialRefusal(
@@ -84,21 +88,26 @@ public record CredentialBook(
         if (name == null) {
             return new CredentialRefusal(
                     Cause.UNKNOWN_USER,
-                    "there is no such user, nor is the name of the form expiry:name (\"turn credentials list\")");
+                    "there is no such user, and the username is not of the form expiry:name (see \"turn "
+                            + "credentials list\")");
         }
         if (keys.isEmpty()) {
             return new CredentialRefusal(
                     Cause.UNKNOWN_USER,
-                    "the name is time-limited, but there is no shared key (\"turn credentials rotate\" makes one)");
+                    "the username is time-limited, but there is no shared key (\"turn credentials "
+                            + "rotate\" creates one)");
         }
-        String when = now.isAfter(name.expiry()) ? "; it has expired besides, " + ago(name.expiry(), now) : "";
+        String when = now.isAfter(name.expiry()) ? "; it also expired " + ago(name.expiry(), now) : "";
         return new CredentialRefusal(
                 Cause.WRONG_PASSWORD,
-                "the name is time-limited, the password follows from none of the keys that are known (epochs "
-                        + epochs() + ")" + when + ": compare the key of whoever made it");
+                "the username is time-limited, but the password was not derived from any known key " + "(epochs "
+                        + epochs() + ")" + when + ": check the key of the program that issued it");
     }
 
-    /** Credentials for {@code name} with the newest valid key; null while there is none, or while they are switched off. */
+    /**
+     * Issues credentials for {@code name} with the newest valid key. Returns null if there is no valid key or
+     * time-limited credentials are disabled.
+     */
     public @Nullable Issued issue(String name, Duration lifetime, Instant now) {
         SharedKey newest = newest();
         if (newest == null || !timeLimited) {
@@ -110,31 +119,36 @@ public record CredentialBook(
         return new Issued(username, TimeLimited.password(newest.secret(), username), expires, newest.epoch());
     }
 
-    /** The key that credentials are made with, or null. */
+    /** Returns the key used to issue credentials, or null if there is none. */
     public @Nullable SharedKey newest() {
         return keys.stream().filter(SharedKey::valid).findFirst().orElse(null);
     }
 
-    /** What to refuse {@code name} with although its password follows from {@code key}; null when it is good. */
+    /**
+     * Returns the reason to refuse {@code name} even though its password was derived from {@code key}, or null if it is
+     * valid.
+     */
     private @Nullable CredentialRefusal refusal(TimeLimited name, SharedKey key, Instant now) {
         if (!key.valid()) {
             return oldKey(key);
         }
-        // What the operator has taken back counts before the expiry, which leaves running calls alone.
+        // Revocation takes precedence over expiry, because expiry does not end calls in progress.
         boolean expired = now.isAfter(name.expiry());
         Revocation last = revoked.get(name.name());
         if (last == null || !last.refuses(name.generation(), key.epoch())) {
             if (!timeLimited) {
                 return new CredentialRefusal(
-                        Cause.SWITCHED_OFF, (expired ? "it has expired, and " : "it would be good, but ") + OFF);
+                        Cause.SWITCHED_OFF,
+                        (expired ? "the credential has expired, and " : "the credential is otherwise valid, but ")
+                                + OFF);
             }
             return expired ? late(name, now) : null;
         }
         return new CredentialRefusal(
                 Cause.REVOKED,
-                "its user was revoked: what is made from now on is good, and has generation " + last.generation()
-                        + " in its name; a program that makes them needs that (\"turn credentials list\") or a newer"
-                        + " key");
+                "its user was revoked: newly issued credentials are valid and have generation " + last.generation()
+                        + " in the username; a program that issues credentials needs that generation (\"turn "
+                        + "credentials list\") or a newer key");
     }
 
     private static CredentialRefusal late(TimeLimited name, Instant now) {
@@ -142,8 +156,9 @@ public record CredentialBook(
         if (since.compareTo(CLOCKS_DIFFER) < 0) {
             return new CredentialRefusal(
                     Cause.CLOCK_OFF,
-                    "expired " + ago(name.expiry(), now) + ": when it was made just now, and is not of a long call, the"
-                            + " clock of whoever made it is off by " + since.toSeconds() + " s or more");
+                    "expired " + ago(name.expiry(), now)
+                            + ": if the credential was just issued and does not belong to a long call, the "
+                            + "issuer's clock is off by " + since.toSeconds() + " s or more");
         }
         return new CredentialRefusal(
                 Cause.EXPIRED, "expired " + ago(name.expiry(), now) + ": its user needs new credentials");
@@ -153,12 +168,12 @@ public record CredentialBook(
         int newest = keys.get(0).epoch();
         return new CredentialRefusal(
                 Cause.OLD_KEY,
-                "made with the key of epoch " + key.epoch() + " of " + newest
-                        + ", which is valid no longer: give whoever made it the newest key"
-                        + " (\"turn credentials list --show-secrets\")");
+                "derived from the key of epoch " + key.epoch() + " of " + newest
+                        + ", which is no longer valid: give the issuer the newest key (\"turn credentials list "
+                        + "--show-secrets\")");
     }
 
-    /** "7, 6 retired". */
+    /** Lists the key epochs, for example "7, 6 retired". */
     private String epochs() {
         return String.join(
                 ", ",
@@ -167,7 +182,7 @@ public record CredentialBook(
                         .toList());
     }
 
-    /** "94 s ago", "3 h ago". */
+    /** Formats an age, for example "94 s ago" or "3 h ago". */
     private static String ago(Instant then, Instant now) {
         long seconds = Duration.between(then, now).toSeconds();
         if (seconds < 120) {

@@ -1,8 +1,8 @@
 package org.trestle.turn.credentials;
 
 /**
- * Credentials that are not accepted, for the operator only.
+ * The reason why credentials were refused. It is shown only to the operator.
  *
- * @param words one line that says what is wrong and what to do: without passwords and keys
+ * @param words one line that states the problem and the remedy; it contains no passwords or keys
  */
 public record CredentialRefusal(Cause cause, String words) {}

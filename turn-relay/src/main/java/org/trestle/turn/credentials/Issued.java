@@ -2,7 +2,7 @@ package org.trestle.turn.credentials;
 
 import java.time.Instant;
 
-/** Fresh credentials for one who has shown who they are. */
+/** Newly issued credentials for an authenticated user. */
 public record Issued(String username, String password, Instant expires, int epoch) {
     @Override
     public String toString() {

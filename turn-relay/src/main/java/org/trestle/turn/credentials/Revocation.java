@@ -1,12 +1,14 @@
 package org.trestle.turn.credentials;
 
 /**
- * A user whose credentials were taken back. Whoever holds a shared key can compute a name with any expiry, so the expiry
- * does not tell whether a name was made before or after that; what does is the generation in it, or a key that is newer.
+ * The revocation of a user's time-limited credentials. Any holder of a shared key can compute a username with any
+ * expiry, so the expiry does not show whether credentials were issued before or after the revocation. The generation in
+ * the username, or the use of a newer key, does.
  *
- * @param generation of the names that are made for this user since then; no other revocation has the same
- * @param upToEpoch the newest key of that moment: names of former generations are refused when their password follows
- *     from it or from an older one
+ * @param generation the generation of the usernames issued for this user after the revocation; unique among all
+ *     revocations
+ * @param upToEpoch the newest key epoch at the time of the revocation; usernames of earlier generations are refused if
+ *     their password was derived from this key or an older one
  */
 public record Revocation(long generation, int upToEpoch) {
     public Revocation {
@@ -15,7 +17,10 @@ public record Revocation(long generation, int upToEpoch) {
         }
     }
 
-    /** Whether it refuses a name of {@code otherGeneration} that was made with the key of {@code epoch}. */
+    /**
+     * Returns whether this revocation applies to a username of {@code otherGeneration} that was issued with the key of
+     * {@code epoch}.
+     */
     boolean refuses(long otherGeneration, int epoch) {
         return otherGeneration < generation && epoch <= upToEpoch;
     }

@@ -4,17 +4,17 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that time-limited credentials are made with. Several are valid at once, so that a new one can be taken into use
- * while credentials made with the former are still out.
+ * A key from which time-limited credentials are derived. Several keys can be valid at once, so that a new key can be
+ * introduced while credentials from the previous key are still in use.
  *
- * @param epoch 1 for the first key; each new one has the next number, which is never used again
- * @param secret the key itself, as it is configured in whatever makes credentials
- * @param retired since when credentials made with it are refused; null while it is valid. Retired keys are kept for a
- *     while, so that the refusal can name them
+ * @param epoch 1 for the first key; each new key gets the next number, and numbers are never reused
+ * @param secret the key, as configured in the programs that issue credentials
+ * @param retired the time from which credentials derived from this key are refused; null while the key is valid.
+ *     Retired keys are kept for a while so that a refusal can identify them
  */
 public record SharedKey(
         int epoch, String secret, Instant made, @Nullable Instant retired) {
-    /** The fewest characters of a key that an operator brings. */
+    /** The minimum length, in characters, of a key that an operator supplies. */
     public static final int LEAST = 16;
 
     public SharedKey {

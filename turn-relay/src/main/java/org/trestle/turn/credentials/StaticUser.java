@@ -3,12 +3,12 @@ package org.trestle.turn.credentials;
 import org.trestle.turn.stun.LongTermKey;
 
 /**
- * A name with one password that has no end: for equipment that knows nothing better.
+ * A username and a password that never expire, for equipment that does not support time-limited credentials.
  *
- * @param name in the form that clients send (RFC 8489 section 14.3), however it was typed
+ * @param name the username, normalized to the form that clients send (RFC 8489 section 14.3)
  */
 public record StaticUser(String name, String password) {
-    /** The most octets of a name (RFC 8489 14.3 has fewer than 509). */
+    /** The maximum length of a username in octets (RFC 8489 section 14.3 requires fewer than 509). */
     public static final int LONGEST_NAME = 508;
 
     public StaticUser {

@@ -9,17 +9,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user name of time-limited credentials, {@code expiry:name}, as other TURN servers with a REST interface have it: the
- * expiry in seconds since 1970, and whom they were made for. The password is the base64 of HMAC-SHA1 over the user name.
- * For a user that was revoked it is {@code expiry;generation:name}: no name without a revocation has a semicolon there, so
- * whatever stands after the colon belongs to the name.
+ * The username of time-limited credentials, {@code expiry:name}, as in the REST API of other TURN servers: the expiry
+ * in seconds since 1970 and the user for whom the credentials were issued. The password is the Base64-encoded HMAC-SHA1
+ * of the username. After a user has been revoked, the form is {@code expiry;generation:name}. Other usernames never
+ * have a semicolon before the colon, so everything after the colon belongs to the name.
  *
- * @param generation 0 when there is none in the name
+ * @param generation 0 if the username contains no generation
  */
 public record TimeLimited(Instant expiry, long generation, String name) {
     private static final int MOST_DIGITS = 12;
 
-    /** Reads a user name; null when it is not of this kind. */
+    /** Parses a username. Returns null if it is not time-limited. */
     public static @Nullable TimeLimited parse(String username) {
         int colon = username.indexOf(':');
         String head = colon < 0 ? username : username.substring(0, colon);
@@ -33,7 +33,7 @@ public record TimeLimited(Instant expiry, long generation, String name) {
                 Instant.ofEpochSecond(expiry), generation, colon < 0 ? "" : username.substring(colon + 1));
     }
 
-    /** The number that these digits are; negative when they are none, or too many. */
+    /** Parses a decimal number. Returns a negative value if the text is not a number or has too many digits. */
     private static long number(String digits) {
         if (digits.isEmpty() || digits.length() > MOST_DIGITS) {
             return -1;
@@ -49,12 +49,12 @@ public record TimeLimited(Instant expiry, long generation, String name) {
         return number;
     }
 
-    /** As it goes into USERNAME. */
+    /** Returns the value of the USERNAME attribute. */
     public String username() {
         return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name;
     }
 
-    /** The password that follows from {@code secret}. */
+    /** Derives the password from {@code secret}. */
     static String password(String secret, String username) {
         try {
             Mac mac = Mac.getInstance("HmacSHA1");

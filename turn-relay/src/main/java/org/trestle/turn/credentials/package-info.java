@@ -1,7 +1,7 @@
 /**
- * Who may use the relay: static users, and time-limited names whose password follows from a shared key. Decides which
- * passwords a name may have at a moment, and why one that was right once is refused now. Pure: knows no sockets, no
- * clocks, no cluster. Imports the relay and its codec.
+ * TURN credentials: static users, and time-limited usernames whose password is derived from a shared key. This package
+ * determines which passwords are valid for a username at a given time, and why a formerly valid password is refused. It
+ * has no access to sockets, clocks or the cluster. It imports the relay and the STUN codec.
  */
 @NullMarked
 package org.trestle.turn.credentials;

@@ -1,21 +1,21 @@
 package org.trestle.turn.journal;
 
-/** Lets a few log lines a second pass and counts the others. One caller at a time. */
+/** Limits the number of log lines per second and counts the suppressed lines. Not thread-safe. */
 public final class LineRate {
     private final int most;
     private long second;
     private int lines;
     private long unsaid;
 
-    /** @param most lines in one second */
+    /** @param most the maximum number of lines per second */
     public LineRate(int most) {
         this.most = most;
     }
 
     /**
-     * Whether a line may be written now.
+     * Returns whether a line may be written now.
      *
-     * @param now in milliseconds
+     * @param now the current time in milliseconds
      */
     public boolean take(long now) {
         long thisSecond = now / 1000;
@@ -31,12 +31,12 @@ public final class LineRate {
         return false;
     }
 
-    /** A line will not be written, whatever there is room for. */
+    /** Counts a line as suppressed, regardless of the rate. */
     public void skip() {
         unsaid++;
     }
 
-    /** How many lines were not written since this was asked last, for the next one to tell. */
+    /** Returns the number of lines suppressed since the previous call, for the next line to report. */
     public long unsaid() {
         long before = unsaid;
         unsaid = 0;

@@ -3,29 +3,29 @@ package org.trestle.turn.journal;
 import java.util.Locale;
 
 /**
- * Text that others wrote, as operators may see it: user names are any bytes, and nothing in them may act on a terminal, turn
- * the direction of a line, or begin a line of its own. What could is written as {@code \}{@code u001b}, a line feed as
- * {@code \n}; everything else stays as it is.
+ * Escapes untrusted text for display to operators. A username can contain any bytes, and it must not be able to control
+ * a terminal, change the text direction or start a new line. Such characters are written as {@code \}{@code u001b}, and
+ * a line feed as {@code \n}. All other characters are unchanged.
  */
 public final class Printable {
     private Printable() {}
 
-    /** For a place within a line. */
+    /** Escapes text for use within a single line. */
     public static String of(String text) {
         return shown(text, false);
     }
 
-    /** For lines that are ended, whose line feeds stay. */
+    /** Escapes multi-line text and keeps its line feeds. */
     public static String lines(String text) {
         return shown(text, true);
     }
 
-    /** For JSON that is complete: its strings mean the same afterwards. */
+    /** Escapes a complete JSON document without changing the meaning of its strings. */
     public static String json(String text) {
         return shown(text, true);
     }
 
-    /** In quotes, and at most {@code most} characters of it. */
+    /** Escapes and quotes text, truncated to {@code most} characters. */
     public static String quoted(String text, int most) {
         int length = text.codePointCount(0, text.length());
         String start = length <= most ? text : text.substring(0, text.offsetByCodePoints(0, most));

@@ -13,25 +13,29 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers who was refused, and says what to log of it: each cause once a minute, address and user, however often it happens,
- * and no more than a few lines a second in all; the rest is counted and told with the next line. Any thread.
+ * Records refusals and limits how often they are logged: at most one line per minute for each combination of cause,
+ * address and user, and a few lines per second in total. Suppressed refusals are counted and reported with the next
+ * line. Thread-safe.
  *
- * @param <C> the causes
+ * @param <C> the type of the causes
  */
 public final class RefusalBook<C> {
-    /** One line of a cause, an address and a user in this time. */
+    /** The minimum interval between two lines for the same cause, address and user. */
     public static final Duration SAME = Duration.ofMinutes(1);
 
-    /** Lines of all causes in one second. */
+    /** The maximum number of lines per second for all causes together. */
     public static final int LINES_A_SECOND = 5;
 
-    /** Users of one address that have lines of their own for a cause; all others behind it share one. */
+    /**
+     * The number of users per address and cause that get their own entry. All further users at that address share one
+     * entry.
+     */
     public static final int USERS_OF_AN_ADDRESS = 8;
 
-    /** Causes, addresses and users that are remembered; the longest silent one is forgotten for a new one. */
+    /** The maximum number of entries. A new entry evicts the least recently used one. */
     public static final int REMEMBERED = 512;
 
-    /** The most characters of a user name in a line. */
+    /** The maximum number of characters of a username in a log line. */
     public static final int NAME_SHOWN = 80;
 
     private final LongSupplier clock;
@@ -44,7 +48,7 @@ public final class RefusalBook<C> {
 
     private record Source<C>(C cause, String address) {}
 
-    /** @param user empty for nobody, and for all who have no line of their own */
+    /** @param user empty if no user was given, and for users that have no entry of their own */
     private record Key<C>(Source<C> source, String user) {}
 
     private static final class Entry {
@@ -63,8 +67,8 @@ public final class RefusalBook<C> {
 
     /**
      * @param clock the wall clock in milliseconds since 1970
-     * @param words what a line says for a cause, behind {@code cause=}
-     * @param command that lists the refusals
+     * @param words returns the label of a cause, which is logged after {@code cause=}
+     * @param command the console command that lists the refusals
      */
     public RefusalBook(LongSupplier clock, Function<C, String> words, String command) {
         this.clock = clock;
@@ -72,7 +76,7 @@ public final class RefusalBook<C> {
         this.command = command;
     }
 
-    /** Counts a refusal; the line to log, or null when enough was said. */
+    /** Counts a refusal. Returns the line to log, or null if the rate limit suppresses it. */
     public @Nullable String add(C cause, String address, @Nullable String username, String detail) {
         long now = clock.getAsLong();
         synchronized (lock) {
@@ -93,7 +97,7 @@ public final class RefusalBook<C> {
         }
     }
 
-    /** Somebody was refused of whom nothing else is known; the next line counts him. */
+    /** Counts a refusal for which no details are known. The next line includes it in its count. */
     public void missed() {
         synchronized (lock) {
             rate.skip();
@@ -112,7 +116,7 @@ public final class RefusalBook<C> {
         return entries.computeIfAbsent(new Key<>(source, own ? user : ""), key -> new Entry(now));
     }
 
-    /** A name without the time in it, so that each user is one, whatever credentials it has. */
+    /** Removes the expiry from a time-limited username, so that all credentials of one user share an entry. */
     private static String user(String username) {
         int colon = username.indexOf(':');
         boolean timed = colon > 0 && username.chars().limit(colon).allMatch(c -> c == ';' || (c >= '0' && c <= '9'));
@@ -139,7 +143,7 @@ public final class RefusalBook<C> {
         }
     }
 
-    /** What was refused, the latest first. */
+    /** Returns the recorded refusals, most recent first. */
     public List<RefusalLine<C>> refusals() {
         List<RefusalLine<C>> lines = new ArrayList<>();
         synchronized (lock) {

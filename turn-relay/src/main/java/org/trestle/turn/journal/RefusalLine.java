@@ -4,18 +4,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refusals of one cause to one client address, as the operator reads them.
+ * A summary, for the operator, of the refusals with one cause and one client address.
  *
- * @param <C> the causes
- * @param address the client's, without its port
- * @param username the last one, made printable; null when none was given
- * @param detail of the last one
- * @param count since {@code first}
+ * @param <C> the type of the causes
+ * @param address the client's IP address, without the port
+ * @param username the escaped username of the latest refusal; null if none was given
+ * @param detail the detail of the latest refusal
+ * @param count the number of refusals since {@code first}
  */
 public record RefusalLine<C>(
         C cause, String address, @Nullable String username, String detail, long count, Instant first, Instant last) {
 
-    /** How often: {@code 1 time}. */
+    /** Formats the count, for example {@code 1 time}. */
     public String times() {
         return count + (count == 1 ? " time" : " times");
     }

@@ -15,8 +15,8 @@ import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayEvents;
 
 /**
- * Logs refusals as {@link RefusalBook} says. What belongs to a healthy dialogue (the first 401, a stale nonce) is counted only.
- * Any thread.
+ * Logs refusals at the rate that {@link RefusalBook} allows. Refusals that are part of a normal exchange (the initial
+ * 401, a stale nonce) are only counted. Thread-safe.
  */
 public final class RelayJournal implements RelayEvents {
     private static final Logger log = LoggerFactory.getLogger("org.trestle.turn.refused");
@@ -27,10 +27,10 @@ public final class RelayJournal implements RelayEvents {
     private final RefusalBook<Refusal> refusals;
 
     /**
-     * How a key is used on this node.
+     * The usage of a key on this node.
      *
-     * @param allocations that were opened with it since the node started
-     * @param last when the last one was
+     * @param allocations the number of allocations created with the key since the node started
+     * @param last the time of the latest such allocation
      */
     public record KeyUse(long allocations, Instant last) {}
 
@@ -74,25 +74,25 @@ public final class RelayJournal implements RelayEvents {
         }
     }
 
-    /** Counts a refusal; the line to log, or null when enough was said. */
+    /** Counts a refusal. Returns the line to log, or null if the rate limit suppresses it. */
     @Nullable
     String line(String address, @Nullable String username, Refusal reason, String detail) {
         return refusals.add(reason, address, username, detail.isEmpty() ? reason.words() : detail);
     }
 
-    /** What was refused, the latest first. */
+    /** Returns the recorded refusals, most recent first. */
     public List<RefusalLine<Refusal>> refusals() {
         return refusals.refusals();
     }
 
-    /** The use of each key, by its label. */
+    /** Returns the usage of each key by its label. */
     public Map<String, KeyUse> keys() {
         synchronized (lock) {
             return new TreeMap<>(keys);
         }
     }
 
-    /** A cause as counters and logs spell it: {@code wrong-password}. */
+    /** Returns the label of a refusal in counters and logs, for example {@code wrong-password}. */
     public static String word(Refusal reason) {
         return reason.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
     }

@@ -15,12 +15,12 @@ import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
 /**
- * How a relay is used: what operators and monitors read. Counters are since the relay started.
+ * The usage statistics of a relay, for operators and monitoring. Counters start when the relay starts.
  *
- * @param clients five-tuples that have an allocation now
- * @param allocations now, by the transport between client and relay
- * @param tcpRelays of them, those that relay TCP to the peer (RFC 6062); the others relay UDP
- * @param users what each account has now, by name
+ * @param clients the number of five-tuples that currently have an allocation
+ * @param allocations the current allocations by the transport between client and relay
+ * @param tcpRelays the number of those that use TCP to the peer (RFC 6062); the others use UDP
+ * @param users the current usage by account name
  */
 public record RelayUsage(
         int clients,
@@ -31,7 +31,7 @@ public record RelayUsage(
         Map<Refusal, Long> refusals,
         Map<DropReason, Long> drops) {
 
-    /** What the allocations of one account have relayed. */
+    /** The traffic that the allocations of one account have relayed. */
     public record User(
             int allocations, long packetsToPeer, long bytesToPeer, long packetsToClient, long bytesToClient) {
         private static final User NOTHING = new User(0, 0, 0, 0, 0);
@@ -46,10 +46,10 @@ public record RelayUsage(
         }
     }
 
-    /** Of a relay that does not run. */
+    /** The usage of a relay that is not running. */
     public static final RelayUsage NONE = of(List.of(), List.of());
 
-    /** Adds up the relays of all loops. */
+    /** Sums the statistics of all event loops. */
     public static RelayUsage of(List<RelayCounters> loops, List<AllocationView> views) {
         Map<Transport, Integer> allocations = new EnumMap<>(Transport.class);
         Map<String, User> users = new TreeMap<>();
@@ -90,7 +90,7 @@ public record RelayUsage(
         return sums;
     }
 
-    /** One of {@link #counts}, which has all of them. */
+    /** Returns one value from {@link #counts}, which contains every counter. */
     public long count(Count count) {
         return counts.getOrDefault(count, 0L);
     }

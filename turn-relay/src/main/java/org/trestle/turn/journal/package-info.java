@@ -1,6 +1,6 @@
 /**
- * What operators are told of a relay's work: refusals with their true cause, at a bounded rate, and what keys are used.
- * Imports the relay.
+ * Reports relay activity to operators: refusals with their actual cause, rate limited, and key usage. This package
+ * imports the relay.
  */
 @NullMarked
 package org.trestle.turn.journal;

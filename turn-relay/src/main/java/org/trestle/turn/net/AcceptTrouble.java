@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * First on a listening channel: lets it rest when it cannot take a connection, as without file descriptors, and says so once.
- * Whoever waits is still there, so netty would try again at once, and without end.
+ * The first handler of a listening channel. When accepting fails, for example because file descriptors are exhausted,
+ * it pauses accepting and logs the failure once. The pending connection remains in the backlog, so netty would
+ * otherwise retry in a busy loop.
  */
 final class AcceptTrouble extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(AcceptTrouble.class);
@@ -21,13 +22,13 @@ final class AcceptTrouble extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object connection) {
         if (failing) {
             failing = false;
-            LOG.info("connections are taken again on {}", context.channel().localAddress());
+            LOG.info("accepting connections again on {}", context.channel().localAddress());
         }
         context.fireChannelRead(connection);
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
             context.fireExceptionCaught(cause);
@@ -36,8 +37,8 @@ final class AcceptTrouble extends ChannelInboundHandlerAdapter {
         if (!failing) {
             failing = true;
             LOG.warn(
-                    "no connection can be taken on {}: {}. If these are too many open files, raise the limit of the"
-                            + " process (LimitNOFILE, ulimit -n)",
+                    "cannot accept connections on {}: {}. If there are too many open files, raise the "
+                            + "limit of the process (LimitNOFILE, ulimit -n)",
                     context.channel().localAddress(),
                     cause.getMessage());
         }

@@ -6,7 +6,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.EpollSocketChannel;
 
-/** Takes the connections of a listening channel: they stay on its loop. */
+/** Accepts the connections of a listening channel and registers them on the same event loop. */
 final class Acceptor extends ChannelInboundHandlerAdapter {
     private final RelayLoop loop;
 

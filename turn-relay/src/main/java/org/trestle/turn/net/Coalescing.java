@@ -1,16 +1,17 @@
 package org.trestle.turn.net;
 
 /**
- * Decides for one socket whether the kernel shall hand over runs of datagrams as one (UDP_GRO). That makes a run of 16
- * five times cheaper and single datagrams a third dearer, because runs must be read one by one. So it is tried when
- * runs are seen, ended when the kernel does not put them together, and tried again after ever longer pauses.
+ * Decides for one socket whether the kernel should coalesce consecutive datagrams (UDP_GRO). A run is a sequence of
+ * datagrams from one sender. Coalescing makes a run of 16 five times cheaper, but single datagrams a third more
+ * expensive, because each run needs its own system call. It is therefore enabled when runs are observed, disabled when
+ * the kernel does not coalesce them, and retried with increasing backoff.
  */
 final class Coalescing {
 
-    /** Datagrams per run, on average, from which on it is tried. */
+    /** The average number of datagrams per run at which coalescing is enabled. */
     private static final int WORTH = 4;
 
-    /** Reads that are looked at together. */
+    /** The number of reads that are evaluated together. */
     private static final int WINDOW = 32;
 
     private static final long FIRST_PAUSE = 4_096;
@@ -28,7 +29,7 @@ final class Coalescing {
         return on;
     }
 
-    /** A batch was read with it off; true when it shall be switched on. */
+    /** Records a batch that was read without coalescing. Returns true if coalescing should be enabled. */
     boolean tryAfter(int count, int runsInBatch) {
         seen += count;
         datagrams += count;
@@ -46,7 +47,10 @@ final class Coalescing {
         return true;
     }
 
-    /** A run of so many datagrams was read with it on; true when it shall be switched off. */
+    /**
+     * Records a run of {@code count} datagrams that was read with coalescing. Returns true if coalescing should be
+     * disabled.
+     */
     boolean stopAfter(int count) {
         datagrams += count;
         if (++reads < WINDOW) {
@@ -64,7 +68,7 @@ final class Coalescing {
         return true;
     }
 
-    /** The kernel does not know it. */
+    /** Records that the kernel does not support UDP_GRO. */
     void refused() {
         on = false;
         impossible = true;

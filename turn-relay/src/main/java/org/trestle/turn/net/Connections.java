@@ -10,9 +10,12 @@ import org.slf4j.LoggerFactory;
 import org.trestle.turn.relay.AddressCounts;
 import org.trestle.turn.stun.TransportAddress;
 
-/** How many connections there are, together and from each address. Shared by all loops: thread-safe, never waits. */
+/**
+ * Limits the number of connections, in total and per address. All event loops share one instance. Thread-safe and
+ * non-blocking.
+ */
 final class Connections {
-    /** One line about connections that were refused in this time. */
+    /** The minimum interval between two log lines about refused connections. */
     static final long SAID_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
@@ -32,7 +35,10 @@ final class Connections {
         this.mayBeSaidAt = new AtomicLong(nanos.getAsLong());
     }
 
-    /** Counts a connection; gives what to count it as when it is one too many, and then it is not counted here. */
+    /**
+     * Counts a connection. Returns null on success. If a limit is reached, does not count the connection and returns
+     * the counter for the refusal.
+     */
     NetCounters.@Nullable Count take(TransportAddress client) {
         NetCounters.Count tooMany = null;
         if (total.incrementAndGet() > limits.maxConnections()) {
@@ -52,7 +58,10 @@ final class Connections {
         total.decrementAndGet();
     }
 
-    /** A connection is somebody else's than it seemed; false when that one has too many, and nothing has changed. */
+    /**
+     * Counts a connection against another address. Returns false, and changes nothing, if that address has reached its
+     * limit.
+     */
     boolean move(TransportAddress from, TransportAddress to) {
         if (!perAddress.take(to)) {
             say(NetCounters.Count.REFUSED_PER_ADDRESS, to);
@@ -73,7 +82,7 @@ final class Connections {
         }
     }
 
-    /** What the operator should read about a connection that was refused; null when enough was said. */
+    /** Returns the log line for a refused connection, or null if the rate limit suppresses it. */
     @Nullable
     String line(NetCounters.Count tooMany, TransportAddress client) {
         long now = nanos.getAsLong();
@@ -87,8 +96,9 @@ final class Connections {
                 ? "there are " + limits.maxConnections()
                         + " connections already (trestle.turn.limits.connections raises this)"
                 : "this address has " + limits.maxConnectionsPerAddress()
-                        + " connections already (trestle.turn.limits.connections-per-address raises this; behind a load"
-                        + " balancer, trestle.turn.proxies lets it tell the client's address)";
+                        + " connections already (trestle.turn.limits.connections-per-address raises this; "
+                        + "behind a load balancer, set trestle.turn.proxies so that it can report the client's "
+                        + "address)";
         return "connection refused client=" + client.ip().getHostAddress() + ": " + why
                 + (more > 0 ? " (" + more + " more were refused since the last line)" : "");
     }

@@ -8,11 +8,11 @@ import java.lang.reflect.Array;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three system calls that move datagrams in batches: recvmmsg, recvmsg (with the size of the segments that the
- * kernel has put together) and sendmmsg. They are netty's own native methods, called below netty's channels, because a
- * channel makes five objects for each datagram.
+ * The three system calls that transfer datagrams in batches: recvmmsg, recvmsg (which reports the segment size of
+ * coalesced datagrams) and sendmmsg. This class calls netty's native methods directly, because a netty channel
+ * allocates five objects per datagram.
  *
- * <p>All calls return what the system call returned, or the negative error number.
+ * <p>Every call returns the result of the system call or the negated error number.
  */
 final class DatagramCalls {
 
@@ -23,28 +23,30 @@ final class DatagramCalls {
 
     private static final @Nullable Natives NATIVES = Natives.find();
 
-    // Constants on their own, so that the compiler sees through them.
+    // These are separate constants so that the JIT compiler can inline the calls.
     private static final MethodHandle RECVMMSG = NATIVES == null ? unsupported() : NATIVES.recvmmsg();
     private static final MethodHandle RECVMSG = NATIVES == null ? unsupported() : NATIVES.recvmsg();
     private static final MethodHandle SENDMMSG = NATIVES == null ? unsupported() : NATIVES.sendmmsg();
 
     private DatagramCalls() {}
 
-    /** Whether this machine and this netty have the calls. */
+    /** Returns whether this host and this version of netty provide the calls. */
     static boolean available() {
         return NATIVES != null;
     }
 
-    /** Why they are not there, in words, and what can be done. */
+    /** Returns a message that explains why the calls are unavailable and how to fix that. */
     static String missing() {
         Throwable cause = Epoll.unavailabilityCause();
         while (cause != null && cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return "the TURN relay needs Linux with epoll, and netty's native part for it"
-                + (cause == null ? ", which is another one than ours" : ", which does not load: " + cause.getMessage())
-                + ". Where it is unpacked, code has to be allowed to run (no noexec):"
-                + " -Dio.netty.native.workdir=DIR names another directory";
+        return "the TURN relay needs Linux with epoll and netty's native library"
+                + (cause == null
+                        ? ", but an incompatible version of that library was found"
+                        : ", which does not load: " + cause.getMessage())
+                + ". The directory into which it is unpacked must allow execution (no noexec); "
+                + "-Dio.netty.native.workdir=DIR selects another directory";
     }
 
     static int recvmmsg(int fd, boolean ipv6, Object packets, int offset, int count) {
@@ -73,7 +75,7 @@ final class DatagramCalls {
 
     static Natives natives() {
         if (NATIVES == null) {
-            throw new IllegalStateException("this machine has no batched datagram calls");
+            throw new IllegalStateException("batched datagram system calls are not available on this host");
         }
         return NATIVES;
     }
@@ -89,7 +91,7 @@ final class DatagramCalls {
         return e instanceof RuntimeException runtime ? runtime : new IllegalStateException(e);
     }
 
-    /** What is taken from netty: three native methods and the class of the messages that they read and write. */
+    /** The netty internals in use: three native methods and the class of the messages that they read and write. */
     record Natives(
             MethodHandles.Lookup packetLookup,
             Class<?> packet,

@@ -6,23 +6,28 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * The datagrams of one event loop: memory that they are received into, and what waits to be sent. All sockets of the
- * loop share both. What is received in one turn of the loop is sent at its end, in as few system calls as possible.
+ * The receive memory and the send queue of one event loop, shared by all of its UDP sockets. Datagrams received during
+ * one iteration of the loop are sent at the end of that iteration, in as few system calls as possible.
  *
- * <p>Only the loop's thread may call.
+ * <p>Must be called only on the event loop.
  */
 public final class DatagramLoop {
 
-    /** Datagrams per recvmmsg at most. */
+    /** The maximum number of datagrams per recvmmsg call. */
     static final int BATCH = 64;
 
-    /** Datagrams that the kernel cuts out of one message at most: its own limit in the oldest kernels that can do it. */
+    /**
+     * The maximum number of datagrams per segmented message. This is the limit in the oldest kernels that support
+     * segmentation.
+     */
     private static final int SEGMENTS = 64;
 
-    /** Attempts beyond the first to send a message in whose place the kernel told the error of an earlier one. */
+    /**
+     * The number of retries when a send reports the ICMP error of an earlier datagram instead of sending the message.
+     */
     private static final int MORE_ATTEMPTS = 3;
 
-    /** Payload of one message at most: 65,535 less the headers of IPv6 and UDP. */
+    /** The maximum payload of one message: 65,535 bytes less the IPv6 and UDP headers. */
     private static final int MESSAGE_BYTES = 65_487;
 
     private static final int MESSAGES = 128;
@@ -66,7 +71,7 @@ public final class DatagramLoop {
         return memory;
     }
 
-    /** Message {@code i} receives into slot {@code i}. */
+    /** Returns the receive headers. Message {@code i} receives into slot {@code i}. */
     Messages in() {
         return in;
     }
@@ -79,7 +84,7 @@ public final class DatagramLoop {
         return outbox;
     }
 
-    /** A socket has its first datagram waiting. */
+    /** Schedules a flush for a socket that has queued its first datagram. */
     void dirty(UdpSocket socket) {
         if (dirtyCount == dirty.length) {
             dirty = Arrays.copyOf(dirty, 2 * dirtyCount);
@@ -88,7 +93,7 @@ public final class DatagramLoop {
         schedule();
     }
 
-    /** A connection has bytes to write at the end of the turn. */
+    /** Schedules a flush of a connection at the end of the loop iteration. */
     void dirty(StreamLeg leg) {
         if (dirtyLegCount == dirtyLegs.length) {
             dirtyLegs = Arrays.copyOf(dirtyLegs, 2 * dirtyLegCount);
@@ -118,7 +123,7 @@ public final class DatagramLoop {
         dirtyLegCount = 0;
     }
 
-    /** Makes room for {@code slots} datagrams. Not while a received one is being looked at. */
+    /** Makes room for {@code slots} datagrams. Must not be called while a received datagram is being processed. */
     void reserve(int slots) {
         if (memory.free() < slots) {
             sendAll();
@@ -129,8 +134,8 @@ public final class DatagramLoop {
     }
 
     /**
-     * A place for {@code bytes}, at most {@link PacketMemory#ROOM}, that stays until the end of the turn. Not while a
-     * received datagram is being looked at.
+     * Allocates {@code bytes}, at most {@link PacketMemory#ROOM}, which remain valid until the end of the loop
+     * iteration. Must not be called while a received datagram is being processed.
      */
     int place(int bytes) {
         if (!memory.fits(bytes)) {
@@ -139,7 +144,7 @@ public final class DatagramLoop {
         return memory.place(bytes);
     }
 
-    /** Sends everything that waits. */
+    /** Sends all queued datagrams. */
     void sendAll() {
         for (int i = 0; i < dirtyCount; i++) {
             UdpSocket socket = dirty[i];
@@ -152,7 +157,7 @@ public final class DatagramLoop {
         outbox.clear();
     }
 
-    /** Sends what waits on one socket. */
+    /** Sends the queued datagrams of one socket. */
     void send(UdpSocket socket) {
         int entry = socket.takeWaiting();
         int longest = socket.runs().longest();
@@ -170,7 +175,7 @@ public final class DatagramLoop {
             int total = 0;
             int count = 0;
             int last = size;
-            // A run: the same destination and size; the last one may be shorter.
+            // Collect a run: datagrams with the same destination and size, of which the last may be shorter.
             do {
                 last = outbox.length[entry];
                 out.piece(pieces++, outbox.address[entry], last);
@@ -224,7 +229,7 @@ public final class DatagramLoop {
         return sum;
     }
 
-    /** Message {@code message} cannot be sent: when it is a run, its datagrams go one by one. */
+    /** Handles the failure to send {@code message}. If it is a run, sends its datagrams individually. */
     private void failed(UdpSocket socket, int message, int error) {
         if (entries[message] == 1) {
             socket.dropped(1);
@@ -233,7 +238,7 @@ public final class DatagramLoop {
         int entry = firstEntry[message];
         socket.runs().refused(error, outbox.length[entry]);
         for (int i = 0; i < entries[message]; i++) {
-            // The table of pieces still belongs to the messages behind this one, so a row of its own is needed.
+            // The iovec table is still in use by the following messages, so this needs a separate header.
             single(socket, entry);
             entry = outbox.next[entry];
         }

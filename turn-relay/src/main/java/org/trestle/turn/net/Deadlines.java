@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Things that have all the same time for something, in the order in which their time ends. */
+/** Tracks items that all have the same timeout, in order of their deadlines. */
 final class Deadlines<T> {
 
     private final long nanos;
@@ -16,7 +16,7 @@ final class Deadlines<T> {
         this.nanos = nanos;
     }
 
-    /** From now on the thing has its time, even if it had begun before. */
+    /** Starts or restarts the timeout of an item. */
     void start(T thing, long now) {
         ends.remove(thing);
         ends.put(thing, now + nanos);
@@ -26,7 +26,7 @@ final class Deadlines<T> {
         ends.remove(thing);
     }
 
-    /** Takes out those whose time is over. */
+    /** Removes and returns the items whose deadline has passed. */
     List<T> expired(long now) {
         List<T> expired = new ArrayList<>();
         Iterator<Map.Entry<T, Long>> oldest = ends.entrySet().iterator();
@@ -45,7 +45,7 @@ final class Deadlines<T> {
         return nanos;
     }
 
-    /** Those whose time runs. */
+    /** Returns the items whose timeout is running. */
     List<T> all() {
         return List.copyOf(ends.keySet());
     }

@@ -12,9 +12,8 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * DTLS (RFC 7350) on one loop's share of a UDP port. A client is nothing here until it has returned a cookie: the first
- * message is answered by an engine that is thrown away, and whether a returned cookie is right is found out the same
- * way.
+ * Serves DTLS (RFC 7350) on one event loop's socket of a UDP port. No state is kept for a client until it has returned
+ * a cookie: a temporary engine answers the first message, and another temporary engine verifies the returned cookie.
  */
 final class DtlsClients implements UdpSocket.Receiver {
 
@@ -91,7 +90,7 @@ final class DtlsClients implements UdpSocket.Receiver {
         leg.sendAll(flight);
     }
 
-    /** Answers somebody who may be anybody: never with more bytes than came. */
+    /** Answers a client whose address is unverified, never with more bytes than it sent. */
     private void answer(List<byte[]> records, DtlsHello hello, TransportAddress client) {
         int allowed = hello.record().length;
         for (byte[] record : records) {
@@ -118,12 +117,12 @@ final class DtlsClients implements UdpSocket.Receiver {
         loop.established(leg);
     }
 
-    /** Tells all clients that it is over. */
+    /** Closes the sessions of all clients and notifies them. */
     void close() {
         legs.forEach(DtlsLeg::close);
     }
 
-    /** The leg is over. */
+    /** Removes a leg that has been closed. */
     void forget(DtlsLeg leg, boolean wasEstablished) {
         TransportAddress client = leg.fiveTuple().client();
         @Nullable DtlsLeg known = legs.get(client.high(), client.low(), client.port());

@@ -10,27 +10,30 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
-/** One client's DTLS, from datagrams to messages and back. */
+/** The DTLS session of one client. It converts datagrams to messages and back. */
 final class DtlsEngine {
 
-    /** Bytes of a datagram of the handshake: what passes everywhere. */
+    /** The size of a handshake datagram, chosen to fit the MTU of every path. */
     private static final int HANDSHAKE_DATAGRAM = 1_200;
 
-    /** What a record can hold (RFC 6347 section 4.1). */
+    /** The maximum size of a record (RFC 6347 section 4.1). */
     private static final int LARGEST_DATAGRAM = 16_384 + 2_048;
 
     private static final int MARGIN = 64;
 
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    /** Records of one handshake flight, and turns of the engine without any, at most. */
+    /** The maximum number of records in a handshake flight, and of engine steps that produce no record. */
     private static final int MOST_STEPS = 64;
 
     private final SSLEngine engine;
     private final Room room;
     private boolean established;
 
-    /** Memory that the engines of one loop write to in turn: it is large, and most of them live for one message. */
+    /**
+     * An output buffer that all engines of one event loop share, because it is large and most engines live for only one
+     * message.
+     */
     static final class Room {
         private ByteBuffer bytes = ByteBuffer.allocate(LARGEST_DATAGRAM + MARGIN);
 
@@ -42,7 +45,7 @@ final class DtlsEngine {
         }
     }
 
-    /** @param room of the loop that alone uses this engine */
+    /** @param room the buffer of the only event loop that uses this engine */
     DtlsEngine(SSLContext context, Room room) {
         this.room = room;
         engine = context.createSSLEngine();
@@ -51,7 +54,10 @@ final class DtlsEngine {
         packetSize(LARGEST_DATAGRAM);
     }
 
-    /** To be called between the first message and the one with the cookie: what is sent now passes everywhere. */
+    /**
+     * Limits the packet size so that the handshake fits every path. Call this between the first ClientHello and the one
+     * with the cookie.
+     */
     void handshakes() {
         packetSize(HANDSHAKE_DATAGRAM);
     }
@@ -62,7 +68,7 @@ final class DtlsEngine {
         engine.setSSLParameters(parameters);
     }
 
-    /** Whether the handshake is over. */
+    /** Returns whether the handshake is complete. */
     boolean isEstablished() {
         return established;
     }
@@ -72,10 +78,10 @@ final class DtlsEngine {
     }
 
     /**
-     * Takes a datagram of the client.
+     * Processes a datagram from the client.
      *
-     * @param into for one message of the client at most; its position moves
-     * @return the datagrams to answer with
+     * @param into receives at most one decrypted message; its position advances
+     * @return the datagrams to send in response
      */
     List<byte[]> take(ByteBuffer datagram, ByteBuffer into) throws SSLException {
         for (int i = 0; i < MOST_STEPS && datagram.hasRemaining(); i++) {
@@ -92,7 +98,7 @@ final class DtlsEngine {
         return handshake(false);
     }
 
-    /** Sends the last flight again. */
+    /** Retransmits the last flight. */
     List<byte[]> repeat() throws SSLException {
         return handshake(true);
     }
@@ -117,7 +123,7 @@ final class DtlsEngine {
         return out;
     }
 
-    /** A message as a datagram for the client; empty if the engine cannot make one. */
+    /** Encrypts a message into a datagram for the client. The result is empty if the engine cannot produce one. */
     byte[] wrap(ByteBuffer message) throws SSLException {
         ByteBuffer out = room.of(engine.getSession().getPacketBufferSize() + MARGIN);
         engine.wrap(message, out);
@@ -127,7 +133,7 @@ final class DtlsEngine {
         return record;
     }
 
-    /** What tells the client that it is over. */
+    /** Returns the close_notify alert for the client. */
     byte[] close() throws SSLException {
         engine.closeOutbound();
         return wrap(NOTHING);

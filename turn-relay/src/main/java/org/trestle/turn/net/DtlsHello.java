@@ -5,11 +5,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first message of a DTLS client (RFC 6347 section 4.2.1), as far as its cookie goes.
+ * A DTLS ClientHello (RFC 6347 section 4.2.1), parsed up to its cookie.
  *
  * @param record the whole record
- * @param cookieAt where the length of the cookie is
- * @param cookieLength bytes of the cookie; 0 when the client has none yet
+ * @param cookieAt the offset of the cookie's length field
+ * @param cookieLength the length of the cookie in bytes; 0 if the client has none yet
  */
 record DtlsHello(byte[] record, int cookieAt, int cookieLength) {
 
@@ -20,7 +20,7 @@ record DtlsHello(byte[] record, int cookieAt, int cookieLength) {
     private static final int SERVER_HELLO = 2;
     private static final int VERSION_AND_RANDOM = 34;
 
-    /** Reads a datagram; null if it is no ClientHello in one piece and of a first flight. */
+    /** Parses a datagram. Returns null unless it is an unfragmented ClientHello of an initial handshake. */
     static @Nullable DtlsHello read(byte[] datagram) {
         int hello = RECORD_HEADER + HANDSHAKE_HEADER;
         if (datagram.length < hello + VERSION_AND_RANDOM + 2
@@ -48,7 +48,7 @@ record DtlsHello(byte[] record, int cookieAt, int cookieLength) {
         return new DtlsHello(datagram, cookie, datagram[cookie] & 0xff);
     }
 
-    /** The message that the client must have sent before this one: the same without the cookie. */
+    /** Reconstructs the client's previous message, which is the same ClientHello without the cookie. */
     byte[] withoutCookie() {
         byte[] first = new byte[record.length - cookieLength];
         System.arraycopy(record, 0, first, 0, cookieAt);
@@ -64,7 +64,7 @@ record DtlsHello(byte[] record, int cookieAt, int cookieLength) {
         return first;
     }
 
-    /** Whether a datagram of the server begins with ServerHello: the cookie was right. */
+    /** Returns whether a server datagram begins with ServerHello, which means that the cookie was valid. */
     static boolean isServerHello(byte[] datagram) {
         return datagram.length > RECORD_HEADER && datagram[0] == HANDSHAKE && datagram[RECORD_HEADER] == SERVER_HELLO;
     }

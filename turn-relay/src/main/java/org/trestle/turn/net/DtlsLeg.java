@@ -10,10 +10,13 @@ import org.trestle.turn.relay.ClientLeg;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
 
-/** A client over DTLS that has proved where it is. */
+/** A DTLS client whose address has been verified by the cookie exchange. */
 final class DtlsLeg extends ClientLeg implements Passing.Passable {
 
-    /** How often the last flight is sent again while nothing comes: about once a second. */
+    /**
+     * The number of times that the last flight is retransmitted, about once per second, while the client does not
+     * respond.
+     */
     private static final int REPEATS = 6;
 
     private final DtlsClients clients;
@@ -39,11 +42,11 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
         return engine.isEstablished();
     }
 
-    /** A datagram of the client. */
+    /** Processes a datagram from the client. */
     void received(ByteBuf view) {
         int from = view.readerIndex();
         int length = view.readableBytes();
-        // The slot behind the datagrams of this batch is not known here: plain text goes to memory of its own.
+        // The first free slot after this batch is not known here, so the plaintext gets its own buffer.
         ByteBuffer plain = ByteBuffer.allocate(length + 64);
         boolean before = engine.isEstablished();
         try {
@@ -80,7 +83,7 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
         }
     }
 
-    /** About once a second while the handshake is not over. */
+    /** Retransmits the last flight. Called about once per second until the handshake is complete. */
     void waits() {
         if (++repeats > REPEATS) {
             return;
@@ -119,7 +122,7 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
             try {
                 clients.send(engine.close(), fiveTuple().client());
             } catch (SSLException e) {
-                // There is nothing left that could be said.
+                // The alert cannot be sent, and there is no other way to notify the client.
                 loop.counters().add(NetCounters.Count.DATAGRAMS_NOT_SENT, 1);
             }
         }

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Reads what the kernel keeps of ICMP errors for a socket that asked for them (IP_RECVERR): recvmsg with MSG_ERRQUEUE,
- * the one system call that netty does not have. One for each loop; only the loop's thread may call.
+ * Reads the ICMP errors that the kernel queues for a socket with IP_RECVERR. This needs recvmsg with MSG_ERRQUEUE, the
+ * one system call that netty lacks. Each event loop has one instance, which must be called only on that loop.
  */
 final class ErrorQueue {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorQueue.class);
@@ -27,7 +27,7 @@ final class ErrorQueue {
     private static final int ORIGIN_ICMP = 2;
     private static final int ORIGIN_ICMP6 = 3;
 
-    // One piece of memory: struct msghdr, a sockaddr, the control messages, a struct iovec and what it points to.
+    // One block of memory holds a struct msghdr, a sockaddr, the control messages, a struct iovec and its data.
     private static final int NAME = 64;
     private static final int NAME_BYTES = 28;
     private static final int CONTROL = 96;
@@ -43,7 +43,7 @@ final class ErrorQueue {
             ByteBuffer.allocateDirect(DATA + DATA_BYTES).order(ByteOrder.nativeOrder());
     private final long address = Buffer.memoryAddress(memory);
 
-    /** The C library. Apart, so that this class can be used where JNA cannot. */
+    /** The C library. It is a separate class so that the outer class also loads where JNA does not. */
     private static final class Library {
         private Library() {}
 
@@ -59,16 +59,17 @@ final class ErrorQueue {
     }
 
     /**
-     * An error that a router or the peer's machine sent about a datagram.
+     * An ICMP error that a router or the peer's host sent about a datagram.
      *
-     * @param peer whom the datagram was for
-     * @param type of ICMP for an IPv4 peer, of ICMPv6 for an IPv6 peer
-     * @param data the next hop's MTU when the datagram was too big, else 0
+     * @param peer the destination of the datagram
+     * @param type the ICMP type for an IPv4 peer, or the ICMPv6 type for an IPv6 peer
+     * @param data the next hop's MTU if the datagram was too big, otherwise 0
      */
     record Icmp(TransportAddress peer, int type, int code, int data) {}
 
     private static boolean load() {
-        // JNA would unpack its native part in the home directory, which a service often has not; netty uses this one.
+        // JNA unpacks its native library into the home directory, which services often lack. Use netty's directory
+        // instead.
         if (System.getProperty("jna.tmpdir") == null) {
             System.setProperty(
                     "jna.tmpdir", System.getProperty("io.netty.native.workdir", System.getProperty("java.io.tmpdir")));
@@ -77,25 +78,26 @@ final class ErrorQueue {
             if (Library.isFor64Bits()) {
                 return true;
             }
-            LOG.info("clients are not told of ICMP errors of their peers: this is a machine of 32 bits");
+            LOG.info("ICMP errors from peers are not forwarded to clients: this is a 32-bit host");
         } catch (LinkageError missing) {
             LOG.info(
-                    "clients are not told of ICMP errors of their peers: the library JNA is missing or cannot be loaded ({});"
-                            + " it needs a directory for its native part where programs may be run (-Djna.tmpdir=DIRECTORY)",
+                    "ICMP errors from peers are not forwarded to clients: the JNA library is missing or "
+                            + "cannot be loaded ({}); it needs a directory that allows execution for its native "
+                            + "code (-Djna.tmpdir=DIRECTORY)",
                     missing.toString());
         }
         return false;
     }
 
-    /** Whether this machine has the call. The first time it may take a tenth of a second. */
+    /** Returns whether this host supports the call. The first invocation may take 100 ms. */
     static boolean available() {
         return AVAILABLE;
     }
 
     /**
-     * Takes one entry off the error queue of a socket.
+     * Removes one entry from the error queue of a socket.
      *
-     * @return false when there was none
+     * @return false if the queue was empty
      */
     boolean next(int fd) {
         memory.putLong(0, address + NAME);
@@ -110,7 +112,7 @@ final class ErrorQueue {
         return Library.recvmsg(fd, address, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
     }
 
-    /** What {@link #next} has taken; null if it is no ICMP error, but for example one of this machine itself. */
+    /** Returns the entry that {@link #next} read, or null if it is not an ICMP error, for example a local error. */
     @Nullable
     Icmp icmp() {
         long end = CONTROL + Math.min(CONTROL_BYTES, memory.getLong(40));
@@ -130,7 +132,7 @@ final class ErrorQueue {
         return null;
     }
 
-    /** Of a struct sock_extended_err at {@code error}. */
+    /** Parses the struct sock_extended_err at offset {@code error}. */
     private @Nullable Icmp icmp(int error) {
         int origin = memory.get(error + 4);
         TransportAddress peer = peer();
@@ -159,7 +161,7 @@ final class ErrorQueue {
         return null;
     }
 
-    /** Whether the kernel keeps errors for the socket from now on; what it has kept is forgotten when not. */
+    /** Enables or disables the error queue of a socket. Disabling it discards the queued errors. */
     static void ask(io.netty.channel.epoll.LinuxSocket socket, boolean ipv6, boolean on) throws java.io.IOException {
         socket.setIntOpt(ipv6 ? SOL_IPV6 : SOL_IP, ipv6 ? IPV6_RECVERR : IP_RECVERR, on ? 1 : 0);
     }

@@ -13,8 +13,8 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Looks at how a connection begins: with a PROXY header (from those who must send one), with TLS, or with TURN. Then it
- * makes way for what understands the rest.
+ * Detects whether a connection begins with a PROXY header (required from configured proxies), TLS or TURN, and then
+ * replaces itself with the matching handler.
  */
 final class FirstBytes extends ByteToMessageDecoder {
 
@@ -29,7 +29,7 @@ final class FirstBytes extends ByteToMessageDecoder {
 
     /**
      * @param proxied whether a PROXY header comes first
-     * @param encrypted whether TLS has been taken off already
+     * @param encrypted whether TLS has already been terminated
      */
     FirstBytes(RelayLoop loop, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
         this.loop = loop;
@@ -40,8 +40,9 @@ final class FirstBytes extends ByteToMessageDecoder {
     }
 
     /**
-     * Whether bytes begin like STUN (RFC 8489 section 5) or ChannelData; null when more are needed to tell. For ports
-     * that others share, such as 443: a TURN client's first message is always STUN.
+     * Returns whether the bytes begin like STUN (RFC 8489 section 5), or null if more bytes are needed to decide. This
+     * also identifies TURN on shared ports such as 443, because a TURN client's first message is always STUN and never
+     * ChannelData.
      */
     static @Nullable Boolean beginsLikeStun(ByteBuf bytes) {
         int at = bytes.readerIndex();
@@ -143,7 +144,7 @@ final class FirstBytes extends ByteToMessageDecoder {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

@@ -4,29 +4,29 @@ import org.trestle.turn.relay.NetworkRate;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * How many first messages of DTLS one loop looks at in a second: each costs as much as a dozen packets, and nobody has
- * proved anything by it. A network has a quarter of them, so that one alone does not keep the others out. Belongs to one
- * loop.
+ * Limits the rate of DTLS ClientHello messages on one event loop. Each costs as much as a dozen packets, and its sender
+ * is unverified. One network may use a quarter of the rate, so that it cannot lock out the others. Confined to one
+ * event loop.
  */
 final class HelloLimit {
     private static final int SHARES = 4;
     private static final long SECOND = 1_000_000_000L;
 
-    /** What may come at once, so that it never holds up media for longer. */
+    /** The maximum burst, expressed as time at the configured rate. It bounds how long handshakes can delay media. */
     private static final long BURST = SECOND / 10;
 
     private final long nanosPerHello;
     private final NetworkRate networks;
     private long allPaidUntil;
 
-    /** @param secret so that nobody can choose networks that count as one */
+    /** @param secret the hash seed, which prevents attackers from choosing networks that collide */
     HelloLimit(int perSecond, long secret, long now) {
         nanosPerHello = SECOND / perSecond;
         networks = new NetworkRate(Math.max(1, perSecond / SHARES), BURST, secret, now);
         allPaidUntil = now;
     }
 
-    /** Whether a message from {@code client} may be looked at; counts it if so. */
+    /** Returns whether a message from {@code client} may be processed, and counts it if so. */
     boolean allows(TransportAddress client, long now) {
         long ahead = Math.max(allPaidUntil - now, 0);
         if (ahead > BURST || !networks.allows(client, now)) {

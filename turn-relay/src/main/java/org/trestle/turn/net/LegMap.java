@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Legs by the client's address. A look-up makes no objects and touches one place; the keys are mixed with a secret, so
- * that nobody can choose addresses that meet in one place.
+ * A hash map from client address to leg. A lookup allocates nothing and usually reads one slot. The hash is seeded with
+ * a secret, so that attackers cannot choose addresses that collide.
  */
 final class LegMap<L> {
 
@@ -53,7 +53,7 @@ final class LegMap<L> {
             return;
         }
         size--;
-        // What stands behind the hole and could not be found across it moves into it.
+        // Shift back the following entries that a probe could no longer reach across the gap.
         for (int at = hole + 1 & mask; legs[at] != null; at = at + 1 & mask) {
             int home = home(high[at], low[at], port[at]);
             if ((at - home & mask) >= (at - hole & mask)) {

@@ -22,10 +22,10 @@ import org.trestle.turn.relay.RelaySockets;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The sockets towards peers of one loop. */
+/** The peer-facing sockets of one event loop. */
 final class LoopSockets implements RelaySockets {
 
-    /** How long a connection to a peer may take, in milliseconds (RFC 6062 section 5.2: at least 30 s). */
+    /** The timeout for connecting to a peer, in milliseconds (RFC 6062 section 5.2: at least 30 s). */
     private static final int CONNECT_MILLIS = 30_000;
 
     private final DatagramLoop loop;
@@ -41,13 +41,13 @@ final class LoopSockets implements RelaySockets {
         this.options = new UdpSocket.Options(false, true, true, settings.icmp(), settings.socketBuffer());
     }
 
-    /** From now on relayed ports are opened at these addresses; null for a family that there are none of. */
+    /** Sets the addresses on which new relayed ports are bound. Null disables an address family. */
     void openAt(@Nullable InetAddress newIpv4, @Nullable InetAddress newIpv6) {
         ipv4 = newIpv4;
         ipv6 = newIpv6;
     }
 
-    /** Whose sockets these are. */
+    /** Sets the relay that owns these sockets. */
     void serve(Relay served) {
         relay = served;
     }
@@ -101,7 +101,7 @@ final class LoopSockets implements RelaySockets {
         EpollSocketChannel channel = new EpollSocketChannel(netty(peer.family()));
         channel.config().setReuseAddress(true);
         try {
-            // Beside the listener, which has the same address.
+            // The listener is bound to the same address.
             ((Socket) channel.fd()).setReusePort(true);
         } catch (IOException e) {
             channel.unsafe().closeForcibly();
@@ -129,7 +129,7 @@ final class LoopSockets implements RelaySockets {
     }
 
     private Relay relay() {
-        return Objects.requireNonNull(relay, "serve() comes first");
+        return Objects.requireNonNull(relay, "the relay has not been set");
     }
 
     private @Nullable InetAddress address(AddressFamily family) {
@@ -140,16 +140,19 @@ final class LoopSockets implements RelaySockets {
         return family == AddressFamily.IPV4 ? SocketProtocolFamily.INET : SocketProtocolFamily.INET6;
     }
 
-    /** First on a peer's connection: an error on it, such as a reset, ends it, and is nothing that an operator can act on. */
+    /**
+     * The first handler of a peer connection. An error, such as a reset, closes the connection; an operator cannot act
+     * on it.
+     */
     static final class EndsOnError extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+        @SuppressWarnings("deprecation") // this method is the handler for inbound errors
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             RelayLoop.failed(ctx.channel(), cause);
         }
     }
 
-    /** A listening TCP socket of the relay range. */
+    /** A listening TCP socket in the relay port range. */
     private static final class TcpRelayListener extends RelayListener {
         private final InetAddress address;
         private final Channel channel;
@@ -166,7 +169,7 @@ final class LoopSockets implements RelaySockets {
         }
     }
 
-    /** Takes the connections of peers. */
+    /** Accepts connections from peers. */
     private final class Accepted extends ChannelInboundHandlerAdapter {
         private final TcpRelayListener listener;
 

@@ -9,12 +9,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A row of message headers for the batched calls: each has a list of pieces of memory, an address, and a segment size.
- * Made once and used again for every batch.
+ * An array of message headers for the batched system calls. Each header has a list of iovecs, an address and a segment
+ * size. The array is allocated once and reused for every batch.
  */
 final class Messages {
 
-    /** Bytes of one struct iovec. */
+    /** The size of one struct iovec in bytes. */
     static final int PIECE = 16;
 
     private static final MethodHandle SET_MEMORY = setter("memoryAddress", long.class);
@@ -54,7 +54,7 @@ final class Messages {
         }
     }
 
-    /** The row, as the calls want it. */
+    /** Returns the array in the form that the system calls expect. */
     Object row() {
         return packets;
     }
@@ -63,13 +63,13 @@ final class Messages {
         return packets[index];
     }
 
-    /** Writes entry {@code index} of the table of pieces. */
+    /** Writes entry {@code index} of the iovec table. */
     void piece(int index, long address, int length) {
         pieces.putLong(index * PIECE, address);
         pieces.putLong(index * PIECE + 8, length);
     }
 
-    /** Message {@code index} has room for what is received in {@code count} pieces from {@code first} on. */
+    /** Prepares message {@code index} to receive into {@code count} iovecs, starting at {@code first}. */
     void incoming(int index, int first, int count) {
         Object message = packets[index];
         try {
@@ -81,9 +81,9 @@ final class Messages {
     }
 
     /**
-     * Message {@code index} is made of {@code count} pieces from {@code first} on and goes to an address.
+     * Prepares message {@code index} to send {@code count} iovecs, starting at {@code first}, to an address.
      *
-     * @param segment size of the datagrams that the kernel cuts out of it; 0 when it is one datagram
+     * @param segment the size of the datagrams into which the kernel splits the message; 0 for a single datagram
      */
     void outgoing(int index, int first, int count, byte[] address, int addressLength, int port, int segment) {
         Object message = packets[index];
@@ -99,7 +99,7 @@ final class Messages {
         }
     }
 
-    /** Bytes that were received into message {@code index}. */
+    /** Returns the number of bytes received into message {@code index}. */
     int length(int index) {
         try {
             return (int) COUNT.invokeExact(packets[index]);
@@ -108,7 +108,7 @@ final class Messages {
         }
     }
 
-    /** Size of the datagrams that were received as one; 0 when it was one. */
+    /** Returns the size of the coalesced datagrams, or 0 for a single datagram. */
     int segment(int index) {
         try {
             return (int) SEGMENT.invokeExact(packets[index]);
@@ -125,7 +125,7 @@ final class Messages {
         }
     }
 
-    /** The sender's address, 4 or 16 bytes of the array being used; the array is used again. */
+    /** Returns the sender's address in the first 4 or 16 bytes of an array that is reused. */
     byte[] sender(int index) {
         return senders[index];
     }

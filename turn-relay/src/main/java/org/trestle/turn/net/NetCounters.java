@@ -2,42 +2,51 @@ package org.trestle.turn.net;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Counters of the sockets of one loop: written by the loop alone, read by anyone. */
-@SuppressWarnings("EnumOrdinal") // an index that never leaves this process
+/** The socket counters of one event loop. Only that loop writes them; any thread may read them. */
+@SuppressWarnings("EnumOrdinal") // the ordinal is an array index that never leaves this process
 public final class NetCounters {
 
-    /** What is counted. */
+    /** The available counters. */
     public enum Count {
-        /** Connections of clients that are open now. */
+        /** Client connections that are currently open. */
         CONNECTIONS_NOW,
         CONNECTIONS_ACCEPTED,
-        /** Refused because there are {@link NetLimits#maxConnections()} already. */
+        /** Connections refused because {@link NetLimits#maxConnections()} was reached. */
         REFUSED_TOTAL,
-        /** Refused because their address has {@link NetLimits#maxConnectionsPerAddress()} already. */
+        /** Connections refused because their address reached {@link NetLimits#maxConnectionsPerAddress()}. */
         REFUSED_PER_ADDRESS,
-        /** Closed because TLS, DTLS or a PROXY header was not finished in {@link NetLimits#handshakeSeconds()}. */
+        /**
+         * Connections closed because the TLS or DTLS handshake, or the PROXY header, exceeded
+         * {@link NetLimits#handshakeSeconds()}.
+         */
         HANDSHAKE_TOO_SLOW,
-        /** Closed because TLS or DTLS failed. */
+        /** Connections closed because the TLS or DTLS handshake failed. */
         HANDSHAKE_FAILED,
-        /** Closed after {@link NetLimits#unauthenticatedSeconds()} without an allocation. */
+        /** Connections closed after {@link NetLimits#unauthenticatedSeconds()} without an allocation. */
         UNAUTHENTICATED_TOO_LONG,
-        /** Closed because what came is no TURN, or a frame too large for a client that has no allocation. */
+        /**
+         * Connections closed because the data was not TURN, or a frame was too large for a client without an
+         * allocation.
+         */
         NOT_TURN,
         /** Messages dropped because a client reads too slowly: {@link NetLimits#writeBufferBytes()}. */
         DROPPED_SLOW_CLIENT,
-        /** Datagrams that the kernel did not take: its buffer is full, or there is no way to the address. */
+        /** Datagrams that the kernel rejected because its buffer was full or it had no route to the destination. */
         DATAGRAMS_NOT_SENT,
-        /** ICMP errors about datagrams to peers that were looked at. */
+        /** Processed ICMP errors about datagrams sent to peers. */
         ICMP_ERRORS,
-        /** Times that a relayed address had {@link PeerErrors#MOST} of them in a second and was deaf to more for one. */
+        /**
+         * Times that a relayed address received {@link PeerErrors#MOST} ICMP errors in one second and then ignored them
+         * for a second.
+         */
         ICMP_PAUSED,
-        /** First datagrams of DTLS that were answered with a cookie; nothing is kept for them. */
+        /** DTLS ClientHello messages that were answered with a cookie. No state is kept for them. */
         DTLS_COOKIES,
-        /** First messages of DTLS that were not looked at: {@link NetLimits#dtlsHellosPerSecond()}. */
+        /** DTLS ClientHello messages dropped because of {@link NetLimits#dtlsHellosPerSecond()}. */
         DTLS_HELLO_RATE,
-        /** DTLS handshakes refused because {@link NetLimits#maxDtlsHandshakes()} are under way. */
+        /** DTLS handshakes refused because {@link NetLimits#maxDtlsHandshakes()} were in progress. */
         DTLS_REFUSED,
-        /** Connections whose PROXY header came from an address that may not send one, or is not one. */
+        /** Connections whose PROXY header was invalid or came from an address that may not send one. */
         PROXY_REFUSED
     }
 

@@ -1,17 +1,19 @@
 package org.trestle.turn.net;
 
 /**
- * What a hostile or broken client may use at most. Each limit has a counter in {@link NetCounters}.
+ * Limits on the resources that a hostile or broken client can use. Each limit has a counter in {@link NetCounters}.
+ * Defaults are in parentheses.
  *
- * @param maxConnections of clients over TCP, TLS and DTLS, all loops together (20,000)
- * @param maxConnectionsPerAddress of them from one address or, in IPv6, /64 network (200); a PROXY header's address
- *     counts, not the proxy's
- * @param handshakeSeconds until TLS or DTLS is established (10)
- * @param unauthenticatedSeconds that a connection may be without an allocation (30)
- * @param unauthenticatedFrameBytes of one message before there is an allocation (4,096)
- * @param writeBufferBytes that wait for one slow client; then messages to it are dropped (262,144)
- * @param maxDtlsHandshakes under way on one loop (256)
- * @param dtlsHellosPerSecond first messages of DTLS that one loop looks at, a quarter of them from one network (2,000)
+ * @param maxConnections client connections over TCP, TLS and DTLS on all event loops together (20,000)
+ * @param maxConnectionsPerAddress connections from one IPv4 address or IPv6 /64 network (200); behind a proxy, the
+ *     address in the PROXY header counts
+ * @param handshakeSeconds the timeout for the TLS or DTLS handshake (10)
+ * @param unauthenticatedSeconds how long a connection may exist without an allocation (30)
+ * @param unauthenticatedFrameBytes the size of one message on a connection without an allocation (4,096)
+ * @param writeBufferBytes the bytes queued for a slow client, beyond which messages to it are dropped (262,144)
+ * @param maxDtlsHandshakes concurrent DTLS handshakes on one event loop (256)
+ * @param dtlsHellosPerSecond DTLS ClientHello messages that one event loop processes per second, at most a quarter of
+ *     them from one network (2,000)
  */
 public record NetLimits(
         int maxConnections,
@@ -25,7 +27,7 @@ public record NetLimits(
 
     public static final NetLimits DEFAULTS = new NetLimits(20_000, 200, 10, 30, 4_096, 262_144, 256, 2_000);
 
-    /** The same with other numbers of connections: {@code connections} of all, {@code perAddress} from one address. */
+    /** Returns a copy that allows {@code connections} in total and {@code perAddress} from one address. */
     public NetLimits withConnections(int connections, int perAddress) {
         return new NetLimits(
                 connections,
@@ -45,10 +47,10 @@ public record NetLimits(
         positive("seconds without an allocation", unauthenticatedSeconds);
         positive("bytes of a message without an allocation", unauthenticatedFrameBytes);
         positive("DTLS handshakes", maxDtlsHandshakes);
-        positive("first messages of DTLS a second", dtlsHellosPerSecond);
+        positive("DTLS ClientHello messages per second", dtlsHellosPerSecond);
         if (writeBufferBytes < 65_560) {
-            throw new IllegalArgumentException("the bytes that wait for a slow client are " + writeBufferBytes
-                    + ", but one message can have 65,555: choose at least 65,560");
+            throw new IllegalArgumentException("the write buffer per client is " + writeBufferBytes
+                    + " bytes, but one message can have 65,555: choose at least 65,560");
         }
     }
 

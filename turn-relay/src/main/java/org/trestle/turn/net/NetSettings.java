@@ -7,16 +7,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a relay listens and where its relayed addresses are.
+ * The listening and relayed addresses of a relay, and its socket settings.
  *
- * @param listeners ports for clients
- * @param relayIpv4 the local address of relayed IPv4 addresses; null if there are none
+ * @param listeners the ports for clients
+ * @param relayIpv4 the local address for IPv4 relayed addresses; null if there are none
  * @param relayIpv6 the same for IPv6
- * @param loops event loops, each with its own listeners and allocations; usually one for each processor core
- * @param socketBuffer of the kernel for each UDP socket and direction, in bytes; 0 for its default
- * @param icmp whether clients are told of ICMP errors about what they have sent, where this machine can read them
- * @param limits of clients' connections
- * @param proxies addresses that must begin their TCP and TLS connections with a PROXY protocol version 2 header
+ * @param loops the number of event loops, each with its own listeners and allocations; usually one per processor core
+ * @param socketBuffer the kernel buffer size per UDP socket and direction, in bytes; 0 for the kernel's default
+ * @param icmp whether ICMP errors are forwarded to clients, if this host can read them
+ * @param limits the limits on client connections
+ * @param proxies the addresses that must begin their TCP and TLS connections with a PROXY protocol version 2 header
  */
 public record NetSettings(
         List<Listener> listeners,
@@ -28,7 +28,7 @@ public record NetSettings(
         NetLimits limits,
         Predicate<InetAddress> proxies) {
 
-    /** What the kernel is asked for; it gives at most what {@code net.core.rmem_max} allows. */
+    /** The requested buffer size. The kernel caps it at {@code net.core.rmem_max}. */
     public static final int DEFAULT_SOCKET_BUFFER = 4 << 20;
 
     public NetSettings {
@@ -39,13 +39,14 @@ public record NetSettings(
     }
 
     /**
-     * A port for clients. On a UDP port DTLS is understood too, on a TCP port TLS: the first bytes tell.
+     * A port for clients. A UDP port also serves DTLS, and a TCP port also serves TLS; the first bytes identify the
+     * protocol.
      *
-     * @param address to listen on; port 0 for any free one
+     * @param address the address to listen on; port 0 selects a free port
      */
     public record Listener(Kind kind, InetSocketAddress address) {}
 
-    /** What a port is for. */
+    /** The transport protocol of a port. */
     public enum Kind {
         UDP,
         TCP

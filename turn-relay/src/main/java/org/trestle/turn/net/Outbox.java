@@ -4,12 +4,12 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Datagrams on their way out of one event loop, up to its next flush: for each where it is in memory and where it goes.
- * Chained by socket. Parallel arrays, so that a datagram is no object.
+ * The outgoing datagrams of one event loop until its next flush. Each entry has a memory location and a destination,
+ * and the entries of one socket form a linked list. Parallel arrays avoid allocating an object per datagram.
  */
 final class Outbox {
 
-    /** Datagrams that fit; a full outbox is flushed. */
+    /** The maximum number of datagrams. A full queue is flushed. */
     static final int CAPACITY = 2048;
 
     static final int NONE = -1;
@@ -31,7 +31,7 @@ final class Outbox {
         return count == 0;
     }
 
-    /** Forgets all and gives back what was lent. */
+    /** Removes all entries and releases their buffers. */
     void clear() {
         for (int i = 0; i < count; i++) {
             ByteBuf lent = owner[i];
@@ -44,9 +44,9 @@ final class Outbox {
     }
 
     /**
-     * Adds a datagram and gives its number.
+     * Adds a datagram and returns its entry number.
      *
-     * @param lent what is released once the datagram is sent; null if its memory stays until the flush anyway
+     * @param lent the buffer to release after sending; null if the memory remains valid until the flush anyway
      */
     int add(long at, int bytes, @Nullable ByteBuf lent, long toHigh, long toLow, int toPort) {
         int entry = count++;
@@ -60,14 +60,15 @@ final class Outbox {
         return entry;
     }
 
-    /** Whether two datagrams go to the same address. */
+    /** Returns whether two datagrams have the same destination. */
     boolean sameDestination(int one, int other) {
         return port[one] == port[other] && low[one] == low[other] && high[one] == high[other];
     }
 
     /**
-     * Writes a destination as the calls want it, and gives its length: 16 bytes always. For an IPv4 socket they read the
-     * last four of the IPv4-mapped form, so that four bytes at the front would send everything to 0.0.0.0.
+     * Writes a destination in the form that the native calls expect and returns its length, which is always 16 bytes.
+     * For an IPv4 socket, they read the last four bytes of the IPv4-mapped form; writing four bytes at the front would
+     * send everything to 0.0.0.0.
      */
     int destination(int entry, byte[] into) {
         long highHalf = high[entry];

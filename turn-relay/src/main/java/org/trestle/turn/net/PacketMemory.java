@@ -8,22 +8,22 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Where one event loop keeps the datagrams that it has received, until it has sent them on: slots for whole datagrams
- * of any size, each with room before it for the header that it is sent on with. Allocated once; pages that no large
- * datagram has touched cost nothing.
+ * The memory in which one event loop keeps received datagrams until it has forwarded them. Each slot holds a datagram
+ * of any size and has headroom for the header that forwarding adds. The memory is allocated once, and pages that no
+ * large datagram has touched use no physical memory.
  */
 final class PacketMemory {
 
-    /** Datagrams that are held between two flushes. */
+    /** The number of datagrams that can be held between two flushes. */
     static final int SLOTS = 128;
 
-    /** Bytes before each datagram: enough for the header of a Data indication. */
+    /** The bytes before each datagram, enough for the header of a Data indication. */
     static final int HEADROOM = 64;
 
-    /** The largest datagram, row of datagrams that the kernel hands over as one, or frame of a stream. */
+    /** The maximum size of a datagram, a run of coalesced datagrams, or a stream frame. */
     static final int ROOM = 65_792;
 
-    // Not a power of two: the heads of all slots would share a few lines of the processor's caches.
+    // This is not a power of two, because the starts of all slots would then compete for a few CPU cache lines.
     private static final int STRIDE = HEADROOM + ROOM + 5 * 64;
 
     private final ByteBuf bytes;
@@ -39,7 +39,10 @@ final class PacketMemory {
         bytes.setIndex(0, bytes.capacity());
     }
 
-    /** Java would write zeros into all of it first, and so take every page at once: 17 MB of a node with two loops. */
+    /**
+     * Allocates memory without touching it. Java would zero it and thereby commit every page: 17 MB on a node with two
+     * event loops.
+     */
     private static ByteBuffer untouched(int size) {
         try {
             return new Memory(size).getByteBuffer(0, size);
@@ -48,7 +51,7 @@ final class PacketMemory {
         }
     }
 
-    /** All slots in one buffer; positions in it are what the datagram path passes around. */
+    /** Returns the buffer that contains all slots. The datagram path passes around offsets into it. */
     ByteBuf bytes() {
         return bytes;
     }
@@ -61,7 +64,7 @@ final class PacketMemory {
         return number * STRIDE + HEADROOM;
     }
 
-    /** Number of the first free slot. */
+    /** Returns the index of the first free slot. */
     int used() {
         return used;
     }
@@ -74,12 +77,12 @@ final class PacketMemory {
         used += slots;
     }
 
-    /** Whether the slot that is being filled with pieces of streams has room. */
+    /** Returns whether the slot that is being filled with stream data has room for {@code size} bytes. */
     boolean fits(int size) {
         return streamEnd - streamAt >= size;
     }
 
-    /** Room for a piece of a stream; a new slot when needed, and there must be one. */
+    /** Allocates room for stream data. Starts a new slot if necessary, in which case one must be free. */
     int place(int size) {
         if (!fits(size)) {
             streamAt = slot(used++);

@@ -13,12 +13,16 @@ import org.trestle.turn.relay.PeerConnection;
 import org.trestle.turn.relay.Transport;
 
 /**
- * Gives messages to the relay of another loop. There the client has a leg of its own, which sends through the leg that
- * the message came on; later messages of the client follow for as long as that other leg is kept.
+ * Forwards messages to the relay of another event loop. On that loop, a proxy leg represents the client and sends
+ * through the original leg. Later messages from the client are also forwarded for as long as the proxy leg has an
+ * allocation.
  */
 final class Passing implements Neighbours {
 
-    /** The legs that have an allocation; a datagram of the same client may be on its way to it in a leg of its own. */
+    /**
+     * The proxy legs that have an allocation. A datagram from the same client may still be in flight with a separate
+     * proxy leg.
+     */
     private final Map<FiveTuple, Passed> kept = new ConcurrentHashMap<>();
 
     private volatile List<RelayLoop> loops = List.of();
@@ -39,17 +43,17 @@ final class Passing implements Neighbours {
         return true;
     }
 
-    /** A leg whose messages can go to another loop. */
+    /** A leg whose messages can be forwarded to another event loop. */
     interface Passable {
 
-        /** The loop that the leg lives on. */
+        /** Returns the event loop that owns the leg. */
         Executor home();
 
-        /** From now on messages go there; null: they stay here again. */
+        /** Forwards later messages to {@code elsewhere}, or stops forwarding if it is null. */
         void follow(@Nullable Passed elsewhere);
     }
 
-    /** The client's leg on the other loop. */
+    /** The proxy for a client's leg on the other event loop. */
     static final class Passed extends ClientLeg {
         private final ClientLeg leg;
         private final Passable from;
@@ -64,7 +68,7 @@ final class Passing implements Neighbours {
             this.legs = legs;
         }
 
-        /** A message of the client, in memory of its own. */
+        /** Forwards a message from the client. The message must have its own buffer. */
         void take(ByteBuf message) {
             if (!there.mayTake()) {
                 message.release();
@@ -77,8 +81,8 @@ final class Passing implements Neighbours {
         }
 
         /**
-         * The leg that has the client's allocation, if a message before this one made it: a request that is sent again may
-         * come before the first answer has told the client's own loop where its messages go.
+         * Returns the leg that has the client's allocation, if an earlier message created one. A retransmitted request
+         * can arrive before the client's own event loop has learned where to forward its messages.
          */
         private Passed current() {
             Passed known = legs.get(fiveTuple());
@@ -88,7 +92,7 @@ final class Passing implements Neighbours {
             return known.leg == leg || transport() == Transport.UDP ? known : this;
         }
 
-        /** The client's connection is gone. */
+        /** Reports that the client's connection has closed. */
         void gone() {
             there.executor().execute(() -> there.relay().gone(this));
         }

@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * ICMP errors about what one socket has sent (RFC 8656 section 11.5). Whoever can make them come, a peer or a machine
- * in between, gets a bounded share of the loop: after {@link #MOST} in a second the kernel is told to keep none for a
- * second. Only the loop's thread may call.
+ * Reads the ICMP errors about the datagrams that one socket has sent (RFC 8656 section 11.5). A peer or a host on the
+ * path can trigger them, so they are rate limited: after {@link #MOST} errors in one second, the kernel's error queue
+ * is disabled for a second. Must be called only on the event loop.
  */
 final class PeerErrors {
-    /** Errors of one relayed address in a second that are looked at. */
+    /** The maximum number of errors processed per second for one relayed address. */
     static final int MOST = 10;
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -30,14 +30,14 @@ final class PeerErrors {
         this.receiver = receiver;
     }
 
-    /** Asks the kernel to keep errors for {@code socket}. */
+    /** Enables the kernel's error queue for {@code socket}. */
     static PeerErrors of(DatagramLoop loop, LinuxSocket socket, boolean ipv6, UdpSocket.Receiver receiver)
             throws IOException {
         ErrorQueue.ask(socket, ipv6, true);
         return new PeerErrors(loop, socket, ipv6, receiver);
     }
 
-    /** Hands over the errors that the kernel has kept. */
+    /** Passes the queued errors to the receiver. */
     void read() {
         ErrorQueue queue = loop.errors();
         while (!paused && socket.isOpen() && queue.next(socket.intValue())) {
@@ -72,7 +72,8 @@ final class PeerErrors {
             paused = !on;
             seen = 0;
         } catch (IOException e) {
-            // The kernel knew the option when the socket was opened: at worst, clients hear of no more errors.
+            // The kernel accepted this option when the socket was opened. At worst, clients receive no further ICMP
+            // errors.
             paused = true;
         }
     }

@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * The header of the PROXY protocol, version 2: who is behind a proxy.
+ * A PROXY protocol version 2 header, which identifies the client behind a proxy.
  *
- * @param length bytes of the header
- * @param source the client; null when the proxy speaks for itself (LOCAL) or the family is not TCP over IP
- * @param destination where the client wanted to go; null as {@code source}
+ * @param length the length of the header in bytes
+ * @param source the client's address; null for the proxy's own connections (LOCAL) or if the family is not TCP over IP
+ * @param destination the address to which the client connected; null if {@code source} is null
  * @param relayed false if the proxy opened the connection for itself, for example as a health check
  * @param clientTls whether the proxy reports that it terminated the client's TLS (PP2_TYPE_SSL)
  */
@@ -20,10 +20,10 @@ public record ProxyHeader(
         boolean relayed,
         boolean clientTls) {
 
-    /** Bytes that are always there. */
+    /** The length of the fixed part of the header in bytes. */
     static final int FIXED = 16;
 
-    /** The largest header that is taken: addresses and a kilobyte of what else a proxy tells. */
+    /** The maximum header length, which allows for the addresses and about a kilobyte of additional fields. */
     static final int LONGEST = 1_024;
 
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
@@ -32,14 +32,14 @@ public record ProxyHeader(
     private static final int TYPE_SSL = 0x20;
     private static final int CLIENT_SSL = 0x01;
 
-    /** Not a header, or one of another version, or one that is too long. */
+    /** The result for data that is not a header, has another version or is too long. */
     static final ProxyHeader WRONG = new ProxyHeader(-1, null, null, false, false);
 
     public boolean isWrong() {
         return length < 0;
     }
 
-    /** Reads the header at the reader index, without moving it; null when more bytes are needed. */
+    /** Parses the header at the reader index without advancing the index. Returns null if more bytes are needed. */
     public static @Nullable ProxyHeader read(ByteBuf bytes) {
         int at = bytes.readerIndex();
         int there = Math.min(SIGNATURE.length, bytes.readableBytes());

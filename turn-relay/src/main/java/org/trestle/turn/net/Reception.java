@@ -5,18 +5,20 @@ import io.netty.channel.epoll.LinuxSocket;
 import java.io.IOException;
 
 /**
- * How one UDP socket is read: several datagrams a call, or, where the kernel puts runs of one sender together, a run a
- * call that is then taken apart. Only the loop's thread may call.
+ * Reads one UDP socket. Each system call reads either several datagrams or, with UDP_GRO, one run of coalesced
+ * datagrams from a single sender, which is then split. Must be called only on the event loop.
  */
 final class Reception {
     private static final int SOL_UDP = 17;
     private static final int UDP_GRO = 104;
     private static final int READS_PER_EVENT = 4;
 
-    /** Slots that the datagrams of one run take at most when each gets room before it: 64 KiB of them and their gaps. */
+    /**
+     * The maximum number of slots that one run needs when each datagram gets headroom: 64 KiB of data plus the gaps.
+     */
     private static final int SLOTS_APART = 6;
 
-    /** Bytes after a datagram that may be written, so that it becomes a frame of a stream. */
+    /** The writable bytes after a datagram, for padding it to a stream frame. */
     private static final int PADDING = 8;
 
     private final DatagramLoop loop;
@@ -29,7 +31,10 @@ final class Reception {
     private final Coalescing coalescing = new Coalescing();
     private int batch = 2;
 
-    /** Runs are no longer wanted, but some may wait: only as long as the kernel makes runs does it tell their sizes. */
+    /**
+     * Whether coalescing is about to be disabled. Queued runs must be read first, because the kernel reports segment
+     * sizes only while coalescing is enabled.
+     */
     private boolean ending;
 
     Reception(
@@ -47,12 +52,12 @@ final class Reception {
         this.view = loop.memory().bytes();
     }
 
-    /** Whether the kernel hands over runs as one now. */
+    /** Returns whether the kernel currently coalesces datagrams. */
     boolean coalesces() {
         return coalescing.on();
     }
 
-    /** Receives what has come, up to a bound; the rest with the next event. */
+    /** Reads a bounded number of pending datagrams. The next event reads the rest. */
     void read() {
         for (int i = 0; i < READS_PER_EVENT && socket.isOpen(); i++) {
             boolean runs = coalescing.on() || ending;
@@ -62,7 +67,7 @@ final class Reception {
         }
     }
 
-    /** Receives several datagrams at once; false when there are no more. */
+    /** Receives several datagrams in one call. Returns false if no more are pending. */
     private boolean readBatch() {
         loop.reserve(batch);
         Messages in = loop.in();
@@ -100,7 +105,7 @@ final class Reception {
         return count == asked;
     }
 
-    /** Receives runs of datagrams that the kernel has put together; false when there are no more. */
+    /** Receives runs of coalesced datagrams. Returns false if no more are pending. */
     private boolean readRuns() {
         Messages in = loop.in();
         for (int read = 0; read < DatagramLoop.BATCH; read++) {
@@ -126,8 +131,8 @@ final class Reception {
     }
 
     /**
-     * What has come between the last read and the end of runs, mostly nothing, may be a run that looks like one
-     * datagram: it is lost, as datagrams may be, and never handed over glued together.
+     * Discards data that arrived between the last read and the disabling of coalescing, which is usually none. Such
+     * data may be a run that looks like a single datagram. UDP permits losing it, but not delivering it concatenated.
      */
     private void dropUnclear(Messages in, int slot) {
         for (int i = 0; i < DatagramLoop.BATCH; i++) {
@@ -138,7 +143,7 @@ final class Reception {
         }
     }
 
-    /** Hands over the datagrams of a run; gives how many there are. */
+    /** Passes the datagrams of a run to the receiver and returns their number. */
     private int run(Messages in, int slot, int length) {
         byte[] sender = in.sender(slot);
         int senderLength = ipv6 ? 16 : 4;
@@ -159,7 +164,7 @@ final class Reception {
             int size = Math.min(segment, length - from);
             int at = start + from;
             if (headroom && from > 0) {
-                // What stands before it is the end of another one: it gets a place of its own.
+                // The preceding bytes belong to the previous datagram, so copy this one to a location with headroom.
                 if (apart == 0 || apart + size > end) {
                     int next = loop.memory().used();
                     loop.memory().take(1);

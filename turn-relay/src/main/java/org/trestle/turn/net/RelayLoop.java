@@ -27,13 +27,16 @@ import org.trestle.turn.relay.Neighbours;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.stun.TransportAddress;
 
-/** One event loop of a relay with all that lives on it. Only the loop's thread may call, except the getters. */
+/**
+ * One event loop of the relay and all state that belongs to it. Except for the getters, methods must be called only on
+ * that loop.
+ */
 final class RelayLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(RelayLoop.class);
     private static final AttributeKey<TransportAddress> COUNTED = AttributeKey.valueOf(RelayLoop.class, "counted");
 
-    /** Messages of other loops that wait for this one at most. */
+    /** The maximum number of messages from other event loops that may be queued for this one. */
     private static final int MOST_GIVEN = 1_024;
 
     private final AtomicInteger given = new AtomicInteger();
@@ -72,7 +75,7 @@ final class RelayLoop {
         executor.scheduleAtFixedRate(this::tick, 1, 1, TimeUnit.SECONDS);
     }
 
-    /** What all loops of a relay have in common. */
+    /** The objects that all event loops of a relay share. */
     record Shared(Connections connections, RelayServer.PartsOfLoop parts, Neighbours neighbours, SecureRandom random) {}
 
     IoEventLoop executor() {
@@ -104,7 +107,7 @@ final class RelayLoop {
         tls = current;
     }
 
-    /** Opens this loop's share of a UDP port; gives the address with the port that it got. */
+    /** Opens this loop's socket on a shared UDP port and returns the bound address. */
     InetSocketAddress listenUdp(InetSocketAddress address) throws IOException {
         UdpClients clients = new UdpClients(
                 datagrams,
@@ -117,7 +120,7 @@ final class RelayLoop {
         return clients.localAddress();
     }
 
-    /** Opens this loop's share of a TCP port; gives the address with the port that it got. */
+    /** Opens this loop's socket on a shared TCP port and returns the bound address. */
     InetSocketAddress listenTcp(InetSocketAddress address) throws IOException {
         boolean ipv6 = address.getAddress() instanceof Inet6Address;
         EpollServerSocketChannel channel =
@@ -136,10 +139,10 @@ final class RelayLoop {
     }
 
     /**
-     * Listens there no more. Connections that were accepted go on; clients that send datagrams there cannot be reached any
-     * more, and their allocations end.
+     * Closes a listener. Accepted connections remain open. Clients that send datagrams to the listener become
+     * unreachable, so their allocations end.
      *
-     * @return how many have ended
+     * @return the number of allocations that ended
      */
     int close(NetSettings.Listener listener, String why) {
         if (listener.kind() == NetSettings.Kind.TCP) {
@@ -157,13 +160,13 @@ final class RelayLoop {
         return ended;
     }
 
-    /** From now on relayed ports are opened there, and clients are told so. */
+    /** Sets the addresses on which new relayed ports are bound and those that are advertised to clients. */
     void relayAt(RelayServer.Place place) {
         sockets.openAt(place.ipv4(), place.ipv6());
         relay.tell(place.toldIpv4(), place.toldIpv6());
     }
 
-    /** A connection was accepted. */
+    /** Serves a newly accepted connection. */
     void accepted(Channel channel) {
         InetSocketAddress remote = (InetSocketAddress) channel.remoteAddress();
         InetSocketAddress local = (InetSocketAddress) channel.localAddress();
@@ -175,7 +178,7 @@ final class RelayLoop {
         serve(channel, TransportAddress.of(remote), TransportAddress.of(local), proxied, false);
     }
 
-    /** A connection is handed over by another port, which knows whose it is. */
+    /** Serves a connection from a shared port, which has already determined the client's address. */
     void adopted(Channel channel, RelayServer.Adopted whose) {
         serve(
                 channel,
@@ -217,7 +220,7 @@ final class RelayLoop {
         }
     }
 
-    /** Counts a client over DTLS; gives what to count it as when it is one too many. */
+    /** Counts a DTLS client. Returns null on success, or the counter for the refusal if a limit is reached. */
     NetCounters.@Nullable Count countedDtls(TransportAddress client) {
         NetCounters.Count refused = connections.take(client);
         if (refused == null) {
@@ -231,7 +234,10 @@ final class RelayLoop {
         dtlsHandshakes.start(leg, System.nanoTime());
     }
 
-    /** The handshake is over, or the leg has lost its allocation: from now on it has limited time to get one. */
+    /**
+     * Starts the timeout for creating an allocation, after the handshake has completed or the leg has lost its
+     * allocation.
+     */
     void established(DtlsLeg leg) {
         dtlsHandshakes.stop(leg);
         dtlsUnauthenticated.start(leg, System.nanoTime());
@@ -244,7 +250,10 @@ final class RelayLoop {
         counters.add(NetCounters.Count.CONNECTIONS_NOW, -1);
     }
 
-    /** A PROXY header has told who the client is; false when that one has too many connections. */
+    /**
+     * Counts the connection against the client address from a PROXY header. Returns false if that address has too many
+     * connections.
+     */
     boolean moved(Channel channel, TransportAddress from, TransportAddress to) {
         if (!connections.move(from, to)) {
             return false;
@@ -253,12 +262,15 @@ final class RelayLoop {
         return true;
     }
 
-    /** From now on the leg has limited time to get an allocation. */
+    /** Starts the timeout within which the leg must create an allocation. */
     void unauthenticated(StreamLeg leg) {
         unauthenticated.start(leg, System.nanoTime());
     }
 
-    /** Whether another loop may give a message over; what is too much is lost, as on the network. Any thread. */
+    /**
+     * Reserves queue space for a message from another event loop. If this returns false, the message is dropped, as it
+     * could be on the network. Thread-safe.
+     */
     boolean mayTake() {
         if (given.incrementAndGet() <= MOST_GIVEN) {
             return true;
@@ -267,14 +279,14 @@ final class RelayLoop {
         return false;
     }
 
-    /** A message of another loop has come. */
+    /** Releases the queue space of a message from another event loop. */
     void taken() {
         given.decrementAndGet();
     }
 
-    /** Something went wrong on a connection: it ends, the others go on. */
+    /** Closes a connection after an error. Other connections are unaffected. */
     static void failed(Channel channel, Throwable cause) {
-        // What a peer does wrong in TLS comes wrapped by netty's decoder, which makes it look like a fault of ours.
+        // Netty's decoder wraps a peer's TLS errors, which makes them look like internal errors.
         boolean ofThePeer = cause instanceof DecoderException && cause.getCause() instanceof SSLException;
         if (!ofThePeer && (cause instanceof RuntimeException || cause instanceof Error)) {
             LOG.error("connection={} closed after an unexpected failure", channel.id(), cause);
@@ -324,14 +336,14 @@ final class RelayLoop {
         udp.values().forEach(UdpClients::close);
     }
 
-    /** An empty buffer for a message of {@code size}, with room before and after it. */
+    /** Returns an empty buffer for a message of {@code size} bytes, with headroom and room for padding. */
     static ByteBuf buffer(int size) {
         return PooledByteBufAllocator.DEFAULT
                 .directBuffer(Relay.HEADROOM + size + 4)
                 .setIndex(Relay.HEADROOM, Relay.HEADROOM);
     }
 
-    /** A copy, with room before and after it, that another loop can have. */
+    /** Returns a copy, with headroom and room for padding, that can be passed to another event loop. */
     static ByteBuf copy(ByteBuf message) {
         return buffer(message.readableBytes()).writeBytes(message, message.readerIndex(), message.readableBytes());
     }

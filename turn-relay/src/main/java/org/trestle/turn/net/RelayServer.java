@@ -33,19 +33,19 @@ import org.trestle.turn.relay.RelaySockets;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * A running relay: its event loops, their ports, and one {@link Relay} on each. Thread-safe.
+ * A running TURN server: its event loops, their ports, and one {@link Relay} per loop. Thread-safe.
  *
- * <p>Linux only: without epoll it does not start, and says so.
+ * <p>It runs only on Linux. Without epoll, starting fails with an explanation.
  */
 public final class RelayServer {
 
-    /** Makes what the relay of one loop works with. */
+    /** Creates the dependencies of the relay of one event loop. */
     @FunctionalInterface
     public interface PartsOfLoop {
         /**
-         * @param loop its number, from 0 on
-         * @param sockets towards peers, for {@link Relay.Parts#sockets()}
-         * @param neighbours for {@link Relay.Parts#neighbours()}
+         * @param loop the index of the event loop, starting at 0
+         * @param sockets the peer-facing sockets, for {@link Relay.Parts#sockets()}
+         * @param neighbours the value for {@link Relay.Parts#neighbours()}
          */
         Relay.Parts of(int loop, RelaySockets sockets, Neighbours neighbours, IoEventLoop executor);
     }
@@ -62,10 +62,11 @@ public final class RelayServer {
     }
 
     /**
-     * Starts loops and opens all ports.
+     * Starts the event loops and opens all ports.
      *
-     * @param tls for clients over TLS and DTLS; null if they are not served
-     * @return fails with an {@link IOException} that says which port cannot be had and why; then nothing is left open
+     * @param tls the configuration for TLS and DTLS clients; null to disable both
+     * @return a stage that fails with an {@link IOException} that names the port and the reason if a port cannot be
+     *     bound; nothing is left open in that case
      */
     public static CompletionStage<RelayServer> start(NetSettings settings, @Nullable TurnTls tls, PartsOfLoop parts) {
         if (!DatagramCalls.available()) {
@@ -111,8 +112,8 @@ public final class RelayServer {
     }
 
     /**
-     * Where relayed ports are opened, and what clients are told instead; null for a family that there is no address of. The
-     * ports in what is told are ignored.
+     * The addresses on which relayed ports are bound, and the addresses advertised to clients. An address is null if
+     * its family is unavailable. The ports of the advertised addresses are ignored.
      */
     public record Place(
             @Nullable InetAddress ipv4,
@@ -121,12 +122,12 @@ public final class RelayServer {
             @Nullable TransportAddress toldIpv6) {}
 
     /**
-     * Moves while it runs: allocations stay where they are, except those of clients that send datagrams to an address that
-     * is closed.
+     * Changes the addresses of the running relay. Allocations are kept, except those of clients that send datagrams to
+     * a listener that is closed.
      *
-     * @param wanted all addresses to listen on from now on; with their ports, none of them 0
-     * @return how many allocations have ended; or fails with an {@link IOException} like {@link #start}: then it is where it
-     *     was
+     * @param wanted all addresses to listen on from now on; no port may be 0
+     * @return the number of allocations that ended; fails with an {@link IOException} like {@link #start}, in which
+     *     case the addresses are unchanged
      */
     public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Place place, String why) {
         Set<NetSettings.Listener> before = Set.copyOf(listeners);
@@ -152,7 +153,7 @@ public final class RelayServer {
                 .thenApply(closed -> ended.get());
     }
 
-    /** The first loop finds the port, the others share it. */
+    /** Binds the first event loop, which determines the port, and then binds the other loops to the same port. */
     private CompletionStage<Void> listen(NetSettings.Listener wanted) {
         return open(loops.get(0), wanted).thenCompose(first -> {
             listeners.add(first);
@@ -187,22 +188,22 @@ public final class RelayServer {
         return exception;
     }
 
-    /** Where it listens, with the ports that it got. */
+    /** Returns the listeners with their actual ports. */
     public List<NetSettings.Listener> listeners() {
         return List.copyOf(listeners);
     }
 
-    /** Connections of clients over TCP, TLS and DTLS that are open now. */
+    /** Returns the number of open client connections over TCP, TLS and DTLS. */
     public int connections() {
         return connections.total();
     }
 
-    /** Counters of the relays, one for each loop. */
+    /** Returns the relay counters of each event loop. */
     public List<RelayCounters> relayCounters() {
         return loops.stream().map(loop -> loop.relay().counters()).toList();
     }
 
-    /** Counters of the sockets, one for each loop. */
+    /** Returns the socket counters of each event loop. */
     public List<NetCounters> netCounters() {
         return loops.stream().map(RelayLoop::counters).toList();
     }
@@ -218,35 +219,36 @@ public final class RelayServer {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** From now on new connections are served with these certificates. */
+    /** Sets the certificates for new connections. */
     public CompletionStage<Void> use(@Nullable TurnTls tls) {
         return onEach(loop -> loop.tls(tls));
     }
 
     /**
-     * Whether the first bytes of a connection are TURN's; null when more are needed to tell. For a port that is shared
-     * with HTTPS or XMPP, after TLS has been taken off or without it.
+     * Returns whether a connection begins like TURN, or null if more bytes are needed to decide. This is for a port
+     * shared with HTTPS or XMPP, and applies to the plaintext if TLS is used.
      */
     public static @Nullable Boolean beginsLikeTurn(ByteBuf bytes) {
         return FirstBytes.beginsLikeStun(bytes);
     }
 
     /**
-     * Whose connection is handed over.
+     * Describes a connection that a shared port passes to the relay.
      *
-     * @param encrypted whether TLS has been taken off
-     * @param client the address that counts as the client's; a PROXY header's, when there was one
-     * @param server the address that the client came to
+     * @param encrypted whether TLS has already been terminated
+     * @param client the client's address, taken from the PROXY header if there was one
+     * @param server the address to which the client connected
      */
     public record Adopted(boolean encrypted, InetSocketAddress client, InetSocketAddress server) {}
 
     /**
-     * Takes a connection over that another port has accepted. The caller has removed its own handlers, except those of
-     * TLS; bytes that it has read already are fired through the pipeline after the returned stage has completed.
+     * Takes over a connection that another port has accepted. The caller must have removed its handlers, except those
+     * for TLS. After the returned stage completes, the caller fires the bytes that it has already read through the
+     * pipeline.
      *
-     * <p>The other port has read the PROXY header, if one was due: none is awaited any more.
+     * <p>The other port has already read any PROXY header, so the relay does not expect one.
      *
-     * @return completes when the relay's handlers are there
+     * @return a stage that completes when the relay's handlers are installed
      */
     public CompletionStage<Void> adopt(Channel channel, Adopted whose) {
         CompletableFuture<Void> done = new CompletableFuture<>();

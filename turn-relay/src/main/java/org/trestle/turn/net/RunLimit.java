@@ -1,15 +1,16 @@
 package org.trestle.turn.net;
 
 /**
- * Which datagrams of one socket may leave as runs that the kernel cuts (UDP_SEGMENT). It refuses a run whose datagrams are
- * larger than the route takes in one piece, although each of them alone would go out in fragments, and all runs where a
- * device cannot cut them. Both hold for a route, and a socket has many: so what was refused is tried again after a while.
+ * Decides which datagrams of one socket may be sent with segmentation offload (UDP_SEGMENT). The kernel rejects a run
+ * whose datagrams exceed the route's MTU, although it would fragment and send each of them individually. It also
+ * rejects all runs if the device cannot segment them. Both conditions depend on the route, and a socket uses many
+ * routes, so a rejected size is retried after a while.
  */
 final class RunLimit {
-    /** Times that a socket sends until a refusal is forgotten. */
+    /** The number of sends after which a rejection is forgotten. */
     static final int PAUSE = 4_096;
 
-    /** What every route of IPv6 takes, less its headers: a refusal of less is not for the size. */
+    /** The minimum IPv6 MTU less the headers. A smaller datagram is never rejected because of its size. */
     private static final int FITS = 1_232;
 
     private static final int ANY = 0xffff;
@@ -23,7 +24,10 @@ final class RunLimit {
         this.longest = most;
     }
 
-    /** The longest datagrams that may be in a run; 0 when there are to be none. Asked once each time that a socket sends. */
+    /**
+     * Returns the maximum size of the datagrams in a run, or 0 if segmentation is disabled. Called once each time the
+     * socket sends.
+     */
     int longest() {
         if (pause > 0 && --pause == 0) {
             longest = most;
@@ -31,9 +35,9 @@ final class RunLimit {
         return longest;
     }
 
-    /** The kernel did not take a run of datagrams of {@code size} bytes. */
+    /** Records that the kernel rejected a run of datagrams of {@code size} bytes. */
     void refused(int error, int size) {
-        // Kernels before 6.14 call a datagram that is too long EINVAL, like what they cannot do at all.
+        // Kernels before 6.14 return EINVAL both for an oversized datagram and for unsupported segmentation.
         boolean tooLong = error == DatagramCalls.EMSGSIZE || (error == DatagramCalls.EINVAL && size > FITS);
         if (tooLong) {
             longest = Math.min(longest, size - 1);

@@ -6,12 +6,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * One direction of two connections that carry each other's bytes (RFC 6062 section 5.4). Who writes faster than the
- * other side reads is not read from meanwhile, so neither grows memory.
+ * Copies bytes in one direction between two spliced connections (RFC 6062 section 5.4). It applies backpressure: while
+ * the destination is not writable, the source is not read, so memory use stays bounded.
  */
 final class Splice extends ChannelInboundHandlerAdapter {
 
-    /** Told to the client's pipeline: from now on its bytes are not messages. */
+    /** The event that notifies the client's pipeline that its bytes are no longer TURN messages. */
     static final Object JOINED = new Object();
 
     private final Channel other;
@@ -20,7 +20,7 @@ final class Splice extends ChannelInboundHandlerAdapter {
         this.other = other;
     }
 
-    /** Joins a client's connection with a peer's; each ends when the other one does. */
+    /** Splices a client's connection to a peer's connection. Closing either one closes the other. */
     static void join(Channel client, TcpPeer peer) {
         Channel remote = peer.channel();
         client.pipeline().addLast(new Splice(remote));
@@ -63,7 +63,7 @@ final class Splice extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

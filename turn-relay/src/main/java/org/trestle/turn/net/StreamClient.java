@@ -8,12 +8,12 @@ import org.trestle.turn.relay.Relay;
 import org.trestle.turn.stun.Framing;
 
 /**
- * Cuts a client's stream into messages (RFC 8656 section 12.5) and hands them to the relay. What was read is copied
- * once, into the loop's packet memory, from where payload is sent on.
+ * Splits a client's stream into messages (RFC 8656 section 12.5) and passes them to the relay. Received bytes are
+ * copied once, into the event loop's packet memory, and the payload is forwarded from there.
  */
 final class StreamClient extends ChannelInboundHandlerAdapter {
 
-    /** The connection has no allocation any more. */
+    /** The event that signals that the connection no longer has an allocation. */
     static final Object RELEASED = new Object();
 
     private final RelayLoop loop;
@@ -48,7 +48,7 @@ final class StreamClient extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Takes as much as fits into one slot behind what was left over, and looks at the messages in it. */
+    /** Appends as many bytes to the previous remainder as fit into one slot, and processes the complete messages. */
     private void take(ChannelHandlerContext ctx, ByteBuf in) {
         int held = rest == null ? 0 : rest.readableBytes();
         int size = Math.min(in.readableBytes(), PacketMemory.ROOM - held);
@@ -98,7 +98,7 @@ final class StreamClient extends ChannelInboundHandlerAdapter {
         return at;
     }
 
-    /** What came behind the request that joined the connections is the peer's already. */
+    /** Forwards the bytes that followed the ConnectionBind request, which are already meant for the peer. */
     private int splicedRest(ChannelHandlerContext ctx, ByteBuf view, int at, int end) {
         if (at < end) {
             ctx.fireChannelRead(ctx.alloc().directBuffer(end - at).writeBytes(view, at, end - at));
@@ -142,7 +142,7 @@ final class StreamClient extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

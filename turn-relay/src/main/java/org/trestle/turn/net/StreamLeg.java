@@ -9,8 +9,8 @@ import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
 
 /**
- * One client's connection, TCP or TLS. Messages to it are gathered and written once per turn of the loop. A client that
- * does not read loses messages: what waits for it is bounded.
+ * One client's TCP or TLS connection. Outgoing messages are batched and written once per loop iteration. The write
+ * queue is bounded, so a client that does not read loses messages.
  */
 final class StreamLeg extends ClientLeg implements Passing.Passable {
 
@@ -30,12 +30,12 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
         this.limit = limit;
     }
 
-    /** Whether it has an allocation, or carries a peer's connection. */
+    /** Returns whether the leg has an allocation or is spliced to a peer's connection. */
     boolean isKept() {
         return kept;
     }
 
-    /** Where its messages go instead of this loop's relay. */
+    /** Returns the proxy leg on another event loop that receives this leg's messages, or null. */
     Passing.@Nullable Passed elsewhere() {
         return elsewhere;
     }
@@ -73,7 +73,7 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
         return Math.min(limit, channel.bytesBeforeUnwritable());
     }
 
-    /** Writes what waits. */
+    /** Writes the queued messages. */
     void flush() {
         ByteBuf bytes = waiting;
         if (bytes != null) {

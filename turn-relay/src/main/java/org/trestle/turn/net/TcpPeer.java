@@ -5,7 +5,7 @@ import java.net.InetSocketAddress;
 import org.trestle.turn.relay.PeerConnection;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A peer's TCP connection (RFC 6062). It is not read before it is joined with a client's. */
+/** A peer's TCP connection (RFC 6062). It is not read until it is spliced to a client's connection. */
 final class TcpPeer implements PeerConnection {
 
     private final Channel channel;

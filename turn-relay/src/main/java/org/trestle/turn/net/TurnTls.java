@@ -19,24 +19,27 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** How TLS (1.2 and 1.3) and DTLS (1.2) are spoken with clients. To change certificates, give the relay a new one. */
+/**
+ * The configuration of TLS (1.2 and 1.3) and DTLS (1.2) for clients. To change certificates, give the relay a new
+ * instance.
+ */
 public final class TurnTls {
 
-    /** The application protocol name of TURN (RFC 7443); clients that offer none are taken too. */
+    /** The ALPN name of TURN (RFC 7443). Clients that offer no name are also accepted. */
     public static final String ALPN_TURN = "stun.turn";
 
-    /** The application protocol name of STUN without TURN (RFC 7443). */
+    /** The ALPN name of STUN without TURN (RFC 7443). */
     public static final String ALPN_STUN = "stun.nat-discovery";
 
     /**
-     * Contexts for DTLS, a power of two. A cookie is good for one of them, and the client's address chooses which: so a
-     * cookie that was given to one address is good for one of so many others, and nobody knows for which. All of them
-     * together must cost more to try than what an address that was forged then gets: some kilobytes, sent a few times.
-     * Each is made when it is first needed.
+     * The number of DTLS contexts, a power of two. A cookie is valid for one context, and a secret hash of the client's
+     * address selects the context. A cookie issued to one address is therefore valid for only one in this many other
+     * addresses, and an attacker cannot predict which. Trying all contexts must cost more than the traffic that a
+     * spoofed address then receives: a few kilobytes, retransmitted a few times. Contexts are created on first use.
      */
     static final int DTLS_CONTEXTS = 1_024;
 
-    /** Of one context for DTLS, and of TLS: what is kept so that clients can come again with less work. */
+    /** The sizes of the session resumption caches of one DTLS context and of TLS. */
     private static final int DTLS_SESSIONS = 1;
 
     private static final int TLS_SESSIONS = 4_096;
@@ -52,9 +55,9 @@ public final class TurnTls {
     }
 
     /**
-     * With a key manager that chooses the certificate for each handshake, by the name that the client asks for (SNI).
+     * Creates a configuration whose key manager selects the certificate for each handshake by the requested name (SNI).
      *
-     * @throws GeneralSecurityException if this Java has no DTLS, or the keys cannot be used
+     * @throws GeneralSecurityException if this Java runtime lacks DTLS or the keys are unusable
      */
     public static TurnTls of(KeyManager keys) throws GeneralSecurityException, SSLException {
         TurnTls made = new TurnTls(streams(keys), keys);
@@ -62,12 +65,15 @@ public final class TurnTls {
         return made;
     }
 
-    /** Loads now what the first one would wait for: netty reads all authorities of the machine, though none is asked. */
+    /**
+     * Initializes netty's TLS support in advance. This is slow because netty reads all CA certificates of the host,
+     * although none is used.
+     */
     public static void load() {
         try {
             MethodHandles.lookup().ensureInitialized(JdkSslContext.class);
         } catch (IllegalAccessException impossible) {
-            throw new IllegalStateException("it is public", impossible);
+            throw new IllegalStateException("the class is public and must be accessible", impossible);
         }
     }
 
@@ -79,8 +85,9 @@ public final class TurnTls {
     }
 
     /**
-     * TLS alone, for a port that the relay shares with others: see {@link RelayServer#adopt}. Java's own context is handed to
-     * netty: where netty makes one, it first tries a key of its own, which takes longer than all else here.
+     * Creates only the TLS context, for a port that the relay shares with other protocols; see
+     * {@link RelayServer#adopt}. The JDK context is built here and passed to netty, because netty's builder first tests
+     * a key of its own, which takes longer than everything else here.
      */
     public static SslContext streams(KeyManager keys) throws SSLException {
         return new JdkSslContext(
@@ -106,11 +113,11 @@ public final class TurnTls {
             context.getServerSessionContext().setSessionCacheSize(TLS_SESSIONS);
             return context;
         } catch (GeneralSecurityException unusable) {
-            throw new SSLException("this Java speaks no TLS: " + unusable.getMessage(), unusable);
+            throw new SSLException("this Java runtime does not support TLS: " + unusable.getMessage(), unusable);
         }
     }
 
-    /** Without those by which the server's key alone opens what was recorded before (RFC 7525 4.1). */
+    /** Removes the cipher suites without forward secrecy (RFC 7525 section 4.1). */
     static String[] forwardSecret(String[] suites) {
         return Arrays.stream(suites)
                 .filter(suite -> !suite.startsWith("TLS_RSA_") && !suite.startsWith("TLS_ECDH_"))
@@ -121,7 +128,7 @@ public final class TurnTls {
         return tls;
     }
 
-    /** The context of a client. Any thread. */
+    /** Returns the DTLS context for a client. Thread-safe. */
     SSLContext dtls(TransportAddress client) throws SSLException {
         int index = index(client);
         SSLContext known = dtls.get(index);
@@ -133,7 +140,7 @@ public final class TurnTls {
             SSLContext other = dtls.compareAndExchange(index, null, made);
             return other == null ? made : other;
         } catch (GeneralSecurityException unusable) {
-            throw new SSLException("no context for DTLS could be made", unusable);
+            throw new SSLException("cannot create a DTLS context", unusable);
         }
     }
 

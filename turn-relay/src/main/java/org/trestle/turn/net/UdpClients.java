@@ -13,8 +13,8 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * One loop's share of a UDP port for clients: finds the leg of each datagram. A client without an allocation leaves
- * nothing here.
+ * One event loop's socket on a client-facing UDP port. It finds the leg for each datagram and keeps no state for
+ * clients without an allocation.
  */
 final class UdpClients implements UdpSocket.Receiver {
 
@@ -44,7 +44,7 @@ final class UdpClients implements UdpSocket.Receiver {
         return server;
     }
 
-    /** From now on DTLS is understood on this port. */
+    /** Enables DTLS on this port. */
     void dtls(DtlsClients clients) {
         dtls = clients;
     }
@@ -67,7 +67,7 @@ final class UdpClients implements UdpSocket.Receiver {
         relay.fromClient(leg, view);
     }
 
-    /** RFC 7983: 20 to 63. */
+    /** DTLS records begin with a byte from 20 to 63 (RFC 7983). */
     private static boolean isDtls(byte first) {
         return first >= 20 && first <= 63;
     }
@@ -91,7 +91,7 @@ final class UdpClients implements UdpSocket.Receiver {
         socket.close();
     }
 
-    /** A client behind the port. */
+    /** A UDP client of this port. */
     static final class UdpLeg extends ClientLeg implements Passing.Passable {
         private final UdpClients clients;
         private final TransportAddress client;

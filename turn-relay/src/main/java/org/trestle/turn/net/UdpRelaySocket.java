@@ -8,11 +8,11 @@ import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelaySocket;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A relayed transport address: its peers are on the other side. */
-@SuppressWarnings("ReferenceEquality") // the relay gives the same object for all packets of a peer
+/** The UDP socket of a relayed transport address, which exchanges datagrams with peers. */
+@SuppressWarnings("ReferenceEquality") // the relay passes the same object for all packets to a peer
 final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
-    /** Peers whose address is kept in the form that is needed here; a power of two. */
+    /** The size of the cache of converted peer addresses, a power of two. */
     private static final int REMEMBERED = 8;
 
     private final Relay relay;

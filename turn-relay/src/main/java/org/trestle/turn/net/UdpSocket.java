@@ -18,22 +18,23 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A UDP socket on one event loop that receives and sends in batches. Only the loop's thread may call. */
-@SuppressWarnings("ReferenceEquality") // the view is told from other buffers by its identity
+/** A UDP socket that receives and sends in batches. Must be called only on its event loop. */
+@SuppressWarnings("ReferenceEquality") // identity distinguishes the shared view from other buffers
 public final class UdpSocket implements EpollIoHandle {
 
-    /** Who gets what a socket receives. */
+    /** Receives the datagrams and errors of a socket. */
     public interface Receiver {
         /**
-         * A datagram: the readable bytes of {@code view}, which stay where they are until the end of the loop's turn.
-         * The view itself serves all datagrams and is not to be kept; releasing it does nothing.
+         * Handles a datagram. It consists of the readable bytes of {@code view}, which remain valid until the end of
+         * the loop iteration. The view is reused for all datagrams and must not be retained; releasing it has no
+         * effect.
          */
         void received(ByteBuf view, long high, long low, int port);
 
         /**
-         * An ICMP error about a datagram that was sent to {@code peer}.
+         * Handles an ICMP error about a datagram that was sent to {@code peer}.
          *
-         * @param data the next hop's MTU when it was too big, else 0
+         * @param data the next hop's MTU if the datagram was too big, otherwise 0
          */
         default void failed(TransportAddress peer, int type, int code, int data) {}
     }
@@ -74,17 +75,17 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /**
-     * How a socket is opened.
+     * The options of a socket.
      *
-     * @param shared whether other loops listen on the same address (SO_REUSEPORT)
-     * @param headroom whether each datagram needs bytes before it that may be overwritten
-     * @param runs whether datagrams of equal size may be sent as one message, and received as one
-     * @param errors whether the receiver is told of ICMP errors, where this machine can read them
-     * @param buffer of the kernel for each direction, in bytes; 0 for its default
+     * @param shared whether other event loops listen on the same address (SO_REUSEPORT)
+     * @param headroom whether each datagram needs writable bytes in front of it
+     * @param runs whether datagrams of equal size may be sent and received as one message (UDP_SEGMENT and UDP_GRO)
+     * @param errors whether the receiver is notified of ICMP errors, if this host can read them
+     * @param buffer the kernel buffer size for each direction, in bytes; 0 for the kernel's default
      */
     public record Options(boolean shared, boolean headroom, boolean runs, boolean errors, int buffer) {}
 
-    /** Opens and binds a socket; it receives from now on. */
+    /** Opens and binds a socket and starts receiving. */
     public static UdpSocket open(DatagramLoop loop, InetSocketAddress local, Options options, Receiver receiver)
             throws IOException {
         boolean ipv6 = local.getAddress() instanceof Inet6Address;
@@ -132,33 +133,33 @@ public final class UdpSocket implements EpollIoHandle {
         return ipv6;
     }
 
-    /** Which datagrams may leave as runs that the kernel cuts. */
+    /** Returns the policy for sending with segmentation offload. */
     RunLimit runs() {
         return runs;
     }
 
-    /** Whether the kernel hands over runs as one now. */
+    /** Returns whether the kernel currently coalesces received datagrams. */
     boolean coalesces() {
         return reception.coalesces();
     }
 
-    /** Whether the kernel may tell the error of an earlier datagram in the place of one that is to be sent. */
+    /** Returns whether a send can fail with the ICMP error of an earlier datagram. */
     boolean hearsErrors() {
         return errors != null;
     }
 
-    /** Datagrams that the kernel did not take. */
+    /** Counts datagrams that the kernel rejected. */
     void dropped(int datagrams) {
         loop.counters().add(NetCounters.Count.DATAGRAMS_NOT_SENT, datagrams);
     }
 
     /**
-     * Sends the readable bytes of {@code datagram} at the end of the loop's turn, and releases it then. What is in the
-     * loop's packet memory is sent from there.
+     * Sends the readable bytes of {@code datagram} at the end of the loop iteration and then releases it. Data in the
+     * loop's packet memory is sent without copying.
      */
     public void send(ByteBuf datagram, long high, long low, int port) {
         if (closed) {
-            // A client's leg may be known to another loop a moment longer than its port is open.
+            // Another event loop can still hold a client's leg briefly after its port has closed.
             datagram.release();
             return;
         }
@@ -184,8 +185,9 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /**
-     * Sends now, and as one piece or not at all; for IPv4, whose routers would cut it. What is larger than the path takes goes out all the same, so that whoever
-     * drops it says so each time, and the client hears of it even if it has missed the first ICMP error.
+     * Sends an IPv4 datagram immediately with the DF bit set. A datagram that exceeds the known path MTU is sent
+     * anyway. The router that drops it then reports an ICMP error each time, so the client is notified even if it
+     * missed the first error.
      */
     void sendUnfragmented(ByteBuf datagram, long high, long low, int port) {
         loop.send(this);
@@ -196,9 +198,9 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /**
-     * RFC 8656 section 15: DF is set in what a client sends with DONT-FRAGMENT, and in nothing else, so that no path with a
-     * smaller MTU swallows the rest. IPv6 has no such bit. The way that ignores what ICMP says of a path's MTU, so that
-     * nobody can make this machine send tiny fragments, and still reports it.
+     * Clears the DF bit by default. RFC 8656 section 15 sets DF only on data that a client sends with DONT-FRAGMENT, so
+     * that a path with a smaller MTU does not drop other data. IPv6 has no such bit. The mode used here ignores the
+     * path MTU in ICMP errors, so that an attacker cannot force tiny fragments, but still reports those errors.
      */
     private void clearDontFragment() {
         try {
@@ -209,7 +211,7 @@ public final class UdpSocket implements EpollIoHandle {
         }
     }
 
-    /** Whether the kernel sets DF in what this socket sends. */
+    /** Returns whether the kernel sets the DF bit on this socket's datagrams. */
     boolean setsDontFragment() throws IOException {
         return !ipv6 && socket.getIntOpt(SOL_IP, IP_MTU_DISCOVER) != PMTUDISC_OMIT;
     }
@@ -258,7 +260,7 @@ public final class UdpSocket implements EpollIoHandle {
         if (!socket.isOpen()) {
             return;
         }
-        // What waits goes out first: its number may be another socket's a moment later.
+        // Send the queued datagrams first, because another socket may reuse the file descriptor after the close.
         loop.send(this);
         closed = true;
         if (registration != null) {

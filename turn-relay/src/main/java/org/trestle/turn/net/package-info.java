@@ -1,7 +1,7 @@
 /**
- * The relay's sockets: which datagrams and connections there are, how they are read and written in batches, and what is
- * dropped when somebody is slow or hostile. Everything of one client happens on one event loop. May import {@code
- * relay}, {@code stun} and netty.
+ * The relay's network layer: its sockets and connections, batched reads and writes, and the limits for slow or hostile
+ * clients. All work for one client runs on one event loop. This package may import {@code relay}, {@code stun} and
+ * netty.
  */
 @NullMarked
 package org.trestle.turn.net;

@@ -11,7 +11,10 @@ import org.trestle.turn.relay.Quotas;
 import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Counts what accounts and client addresses have. Each is held only while it has an allocation. Any thread. */
+/**
+ * Enforces the allocation and bandwidth quotas of accounts and client addresses. An entry exists only while its account
+ * or address has an allocation. Thread-safe.
+ */
 public final class AccountQuotas implements Quotas {
     private final Limits limits;
     private final AtomicInteger total = new AtomicInteger();
@@ -20,25 +23,25 @@ public final class AccountQuotas implements Quotas {
     private final @Nullable Bandwidth totalBandwidth;
 
     /**
-     * How much at most.
+     * The quota limits.
      *
-     * @param allocations of all accounts together
-     * @param perAccount allocations of one account
-     * @param perAddress allocations of one client address or, in IPv6, of one /64 network, by whichever accounts
-     * @param bytesPerAccount bytes a second of one account in each direction; 0 is without limit
-     * @param bytes of all accounts; likewise
+     * @param allocations the allocations of all accounts together
+     * @param perAccount the allocations of one account
+     * @param perAddress the allocations of one IPv4 address or IPv6 /64 network, across all accounts
+     * @param bytesPerAccount the bytes per second of one account in each direction; 0 for no limit
+     * @param bytes the same for all accounts together
      */
     public record Limits(int allocations, int perAccount, int perAddress, long bytesPerAccount, long bytes) {
-        /** Half of the usual relay range: many clients, or a conference server, may be behind one address. */
+        /** Half of the default relay port range, because many clients or a conference server may share one address. */
         public static final int DEFAULT_PER_ADDRESS = 3_000;
 
-        /** With {@link #DEFAULT_PER_ADDRESS}. */
+        /** Creates limits with {@link #DEFAULT_PER_ADDRESS}. */
         public Limits(int allocations, int perAccount, long bytesPerAccount, long bytes) {
             this(allocations, perAccount, DEFAULT_PER_ADDRESS, bytesPerAccount, bytes);
         }
     }
 
-    /** Never changed: a change makes another one. */
+    /** The immutable usage of one account. A change replaces the record. */
     private record Account(int allocations, @Nullable Bandwidth bandwidth) {
         Account with(int number) {
             return new Account(number, bandwidth);
@@ -95,22 +98,22 @@ public final class AccountQuotas implements Quotas {
         return totalBandwidth;
     }
 
-    /** Allocations now, of all accounts. */
+    /** Returns the current number of allocations of all accounts. */
     public int total() {
         return total.get();
     }
 
-    /** Client addresses that have an allocation now. */
+    /** Returns the number of client addresses that currently have an allocation. */
     public int addresses() {
         return perAddress.addresses();
     }
 
-    /** The most that there may be. */
+    /** Returns the maximum number of allocations. */
     public int most() {
         return limits.allocations();
     }
 
-    /** Allocations now by account. */
+    /** Returns the current number of allocations by account. */
     public Map<String, Integer> byAccount() {
         Map<String, Integer> counts = new TreeMap<>();
         accounts.forEach((name, account) -> counts.put(name, account.allocations()));

@@ -2,9 +2,11 @@ package org.trestle.turn.policy;
 
 import org.trestle.turn.stun.TransportAddress;
 
-/** The IPv4 address that some forms of IPv6 carry: what a translator on the way would send to. */
+/**
+ * Extracts the IPv4 address that some IPv6 address forms embed. A translator on the path would deliver to that address.
+ */
 final class EmbeddedIpv4 {
-    /** There is none. The number is not the low half of any IPv4 address. */
+    /** The result if no address is embedded. This value is not the low half of any IPv4 address. */
     static final long NONE = 0;
 
     private static final long TRANSLATED = 0x0064_ff9bL << 32;
@@ -15,12 +17,12 @@ final class EmbeddedIpv4 {
     private static final long SIX_TO_FOUR = 0x2002;
     private static final long TEREDO = 0x2001_0000;
 
-    /** RFC 5214 section 6.1, with either value of the bit for "universal". */
+    /** RFC 5214 section 6.1, with either value of the universal/local bit. */
     private static final long ISATAP = 0x0000_5efe;
 
     private EmbeddedIpv4() {}
 
-    /** The low half of the carried address's own form, or {@link #NONE}. */
+    /** Returns the low half of the embedded address in IPv4-mapped form, or {@link #NONE}. */
     static long of(long high, long low) {
         if (TransportAddress.isIpv4(high, low)) {
             return NONE;

@@ -6,21 +6,22 @@ import java.net.UnknownHostException;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * A network in CIDR form (RFC 4632, RFC 4291 2.3). Addresses are held in their IPv6 form, IPv4 as ::ffff:a.b.c.d, so that one form is compared with one form.
+ * A network in CIDR notation (RFC 4632, RFC 4291 section 2.3). Addresses are stored in IPv6 form, IPv4 as
+ * ::ffff:a.b.c.d, so that comparisons need to handle only one form.
  *
- * @param text as people write it
- * @param prefix how many of the 128 bits count
+ * @param text the network in CIDR notation
+ * @param prefix the prefix length within the 128-bit form
  */
 public record Network(String text, long high, long low, int prefix) {
     private static final int IPV4_BITS = 96;
 
     public Network {
         if (prefix < 0 || prefix > 128) {
-            throw new IllegalArgumentException("a prefix of " + prefix + " bits");
+            throw new IllegalArgumentException("invalid prefix length of " + prefix + " bits");
         }
     }
 
-    /** @param bits of the address that count, as people write them: 0 to 32 for IPv4 */
+    /** @param bits the prefix length as written in CIDR notation, so 0 to 32 for IPv4 */
     public static Network of(InetAddress address, int bits) {
         TransportAddress ip = TransportAddress.of(address, 0);
         int prefix = ip.isIpv4() ? bits + IPV4_BITS : bits;
@@ -28,8 +29,8 @@ public record Network(String text, long high, long low, int prefix) {
     }
 
     /**
-     * @param text such as {@code 10.0.0.0/8} or {@code fd00::/8}; no resolver is asked for an address
-     * @throws IllegalArgumentException with words for the operator when it is something else
+     * @param text a network such as {@code 10.0.0.0/8} or {@code fd00::/8}; host names are not resolved
+     * @throws IllegalArgumentException with a message for the operator if the text is not a network
      */
     public static Network of(String text) {
         int slash = text.indexOf('/');
@@ -60,7 +61,7 @@ public record Network(String text, long high, long low, int prefix) {
         return contains(ip.high(), ip.low());
     }
 
-    /** Whether an address, in the same form and of the same family, lies in it. */
+    /** Returns whether this network contains an address of the same family, given in the 128-bit form. */
     public boolean contains(long otherHigh, long otherLow) {
         if (prefix < IPV4_BITS && TransportAddress.isIpv4(otherHigh, otherLow)) {
             return false;

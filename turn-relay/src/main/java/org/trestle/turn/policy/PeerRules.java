@@ -12,11 +12,16 @@ import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Which peers may be reached. In this order: what is nobody's address; what the operator denies; this machine itself, where
- * only ports that the relay holds may be reached (relay to relay); the relay ranges of the cluster's relays, except ports of
- * services; what the operator allows; other ports of those relays' machines and special-purpose networks, which are denied;
- * everything else is open. A cluster whose relays are all on loopback addresses, which is one for a first try, is one of
- * several machines in this. An IPv6 address that carries an IPv4 address needs both to be open. Any thread.
+ * Decides which peers clients may reach. The first matching rule applies:
+ *
+ * <p>(1) Unspecified, multicast and broadcast addresses are denied. (2) Networks on the operator's deny list are
+ * denied. (3) On this host, only ports that the relay currently holds are allowed (relay to relay). (4) The relay port
+ * ranges of the cluster's relays are allowed, except for service ports. (5) Networks on the operator's allow list are
+ * allowed. (6) Other ports on the hosts of those relays, and special-purpose networks, are denied. (7) Everything else
+ * is allowed.
+ *
+ * <p>A trial cluster whose relays are all on loopback addresses is treated as if they were on separate hosts. An IPv6
+ * address that embeds an IPv4 address is allowed only if both addresses are. Thread-safe.
  */
 public final class PeerRules implements PeerPolicy {
     private final Settings settings;
@@ -25,13 +30,14 @@ public final class PeerRules implements PeerPolicy {
     private final Supplier<? extends Collection<RelayedPorts>> relays;
 
     /**
-     * What the operator decides.
+     * The configuration of the rules.
      *
-     * @param loopback whether loopback peers may be reached, except at {@code listening} ports
-     * @param own this machine's addresses, as its own sockets and the world know them, until {@link #machineHas}
-     * @param relayed those of them at which relayed ports are opened, or seen from outside, until {@link #relayHas}
-     * @param listening ports of this machine's own services, likewise
-     * @param held which ports of its range the relay has now, and for what: any other may be somebody else's
+     * @param loopback whether loopback peers are allowed, except on the {@code listening} ports
+     * @param own this host's local and public addresses, until {@link #machineHas} changes them
+     * @param relayed the local and public addresses of the relayed ports, until {@link #relayHas} changes them
+     * @param listening the ports of this host's own services, until {@link #relayHas} changes them
+     * @param held the ports of the range that the relay currently holds, and their use; any other port may belong to
+     *     another process
      */
     public record Settings(
             List<Network> allow,
@@ -50,7 +56,7 @@ public final class PeerRules implements PeerPolicy {
         }
     }
 
-    /** Where relayed ports of this relay are, and ports of this machine's own services. */
+    /** The addresses of this relay's relayed ports, and the ports of this host's own services. */
     private record Place(List<Network> relayed, boolean onLoopback, Set<Integer> listening) {
         static Place of(Set<InetAddress> relayed, Set<Integer> listening) {
             boolean onLoopback = !relayed.isEmpty() && relayed.stream().allMatch(InetAddress::isLoopbackAddress);
@@ -58,7 +64,7 @@ public final class PeerRules implements PeerPolicy {
         }
     }
 
-    /** @param relays where the other relays of the cluster have their relayed ports; asked for each permission */
+    /** @param relays supplies the relay port ranges of the cluster's other relays; called for each permission */
     public PeerRules(Settings settings, Supplier<? extends Collection<RelayedPorts>> relays) {
         this.settings = settings;
         this.relays = relays;
@@ -66,12 +72,12 @@ public final class PeerRules implements PeerPolicy {
         this.place = Place.of(settings.relayed(), settings.listening());
     }
 
-    /** From now on this machine has these addresses, as its own sockets and the world know them. */
+    /** Sets this host's local and public addresses. */
     public void machineHas(Set<InetAddress> addresses) {
         own = hosts(addresses);
     }
 
-    /** From now on relayed ports are at these addresses, and this machine's own services at these ports. */
+    /** Sets the addresses of the relayed ports and the ports of this host's own services. */
     public void relayHas(Set<InetAddress> relayed, Set<Integer> listening) {
         place = Place.of(relayed, listening);
     }
@@ -95,13 +101,13 @@ public final class PeerRules implements PeerPolicy {
             return refusal;
         }
         String inner = refusesThis(0, carried, port, tcp);
-        return inner == null ? null : inner + ", which the IPv6 address carries";
+        return inner == null ? null : inner + ", which is embedded in the IPv6 address";
     }
 
     private @Nullable String refusesThis(long high, long low, int port, boolean tcp) {
         Network never = first(SpecialRanges.NEVER, high, low);
         if (never != null) {
-            return "nobody's address, of " + never;
+            return "not a unicast host address, in " + never;
         }
         Network denied = first(settings.deny(), high, low);
         if (denied != null) {
@@ -119,15 +125,15 @@ public final class PeerRules implements PeerPolicy {
         }
         if (isOwn || loopback) {
             return port == ANY_PORT
-                    ? "this machine itself, at an address without relayed ports"
-                    : "port " + port + " of this machine itself, which is not a relayed one";
+                    ? "an address of this host that has no relayed ports"
+                    : "port " + port + " of this host, which is not a relayed port";
         }
         if (first(settings.allow(), high, low) != null) {
             return null;
         }
         if (isRelay(high, low)) {
-            return "port " + port + " of another relay's machine, which is not a relayed one (trestle.turn.peers.allow"
-                    + " opens networks)";
+            return "port " + port + " of another relay's host, which is not a relayed port (trestle.turn.peers.allow "
+                    + "opens networks)";
         }
         Network special = first(SpecialRanges.ALL, high, low);
         return special == null
@@ -141,7 +147,10 @@ public final class PeerRules implements PeerPolicy {
                 && (port == ANY_PORT || settings.held().holds(port, family, tcp));
     }
 
-    /** Nodes of one cluster have the same services at the same ports: those of this machine stand for theirs. */
+    /**
+     * Returns whether the port is in the range of a cluster relay. All nodes use the same service ports, so this host's
+     * service ports are excluded for them too.
+     */
     private boolean isRelayed(long high, long low, int port) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low) && relay.has(port))
                 && !place.listening().contains(port);

@@ -5,20 +5,20 @@ import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Where a relay of the cluster has its relayed ports.
+ * The address and relay port range of a relay in the cluster.
  *
- * @param first the lowest port of its range
- * @param last the highest one
+ * @param first the lowest port of the range
+ * @param last the highest port of the range
  */
 public record RelayedPorts(InetAddress address, int first, int last) {
 
-    /** Whether an address is this one. */
+    /** Returns whether the given address is this relay's address. */
     boolean isAt(long high, long low) {
         TransportAddress here = TransportAddress.of(address, 0);
         return here.high() == high && here.low() == low;
     }
 
-    /** Whether a port is in the range; {@link PeerPolicy#ANY_PORT} is. */
+    /** Returns whether the port is in the range. {@link PeerPolicy#ANY_PORT} always is. */
     boolean has(int port) {
         return port == PeerPolicy.ANY_PORT || (port >= first && port <= last);
     }

@@ -4,14 +4,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Networks that no relay on the public Internet has any business with: the IANA registries of special-purpose addresses
- * (RFC 6890 and what followed), multicast, and the forms of IPv6 that carry an IPv4 address.
+ * The networks that a relay on the public Internet has no reason to reach: the IANA special-purpose address registries
+ * (RFC 6890 and its updates), multicast, and the IPv6 forms that embed an IPv4 address.
  */
 final class SpecialRanges {
-    /** Peers of this machine itself. */
+    /** The loopback networks. */
     static final List<Network> LOOPBACK = List.of(Network.of("127.0.0.0/8"), Network.of("::1/128"));
 
-    /** What no setting opens: nobody's address, and some kernels take the first ones for this machine. */
+    /**
+     * The networks that no setting can allow. They identify no single host, and some kernels treat the unspecified
+     * addresses as the local host.
+     */
     static final List<Network> NEVER = List.of(
             Network.of("0.0.0.0/8"),
             Network.of("224.0.0.0/4"),
@@ -56,7 +59,8 @@ final class SpecialRanges {
         "fe80::/10",
         "fec0::/10",
         "ff00::/8",
-        // all that is not 2000::/3, where every address on the Internet is (RFC 4291 2.4 and the IANA registry)
+        // Everything outside 2000::/3, which contains all global unicast addresses (RFC 4291 section 2.4 and the IANA
+        // registry).
         "::/3",
         "4000::/2",
         "8000::/1"

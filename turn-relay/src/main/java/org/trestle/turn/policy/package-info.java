@@ -1,6 +1,6 @@
 /**
- * Which peers may be reached and how much may be used: the rules behind a relay's ports. Decides what is denied by default.
- * Imports the relay's ports and addresses of the codec.
+ * The relay's peer access rules and quotas, including the destinations that are denied by default. This package imports
+ * the relay's interfaces and the codec's address types.
  */
 @NullMarked
 package org.trestle.turn.policy;

@@ -5,20 +5,23 @@ import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Allocates on one relay, of whatever make, and gives the allocation back: all that can be seen from one side. Blocks. */
+/**
+ * Creates an allocation on one TURN server of any vendor and deletes it again. This is as much as a single client can
+ * verify. Blocking.
+ */
 public final class AllocationProbe {
     private static final int UNAUTHORIZED = 401;
 
     private final SecureRandom random;
 
     /**
-     * What became of it.
+     * The result of the probe.
      *
-     * @param allocated whether the relay would relay for this login
-     * @param roundTripMillis of one question; -1 when the relay did not answer
-     * @param mapped where the relay sees this machine; null when it does not say
-     * @param code what it refused with; 0 when it did not
-     * @param words one line for people
+     * @param allocated whether the relay granted an allocation for the credentials
+     * @param roundTripMillis the round-trip time of one request; -1 if the relay did not answer
+     * @param mapped this host's server-reflexive address; null if the relay did not report it
+     * @param code the error code with which the relay refused; 0 if it did not refuse
+     * @param words a one-line description for the operator
      */
     public record Found(
             boolean allocated,
@@ -31,7 +34,7 @@ public final class AllocationProbe {
             return roundTripMillis >= 0;
         }
 
-        /** Whether it does not take the user name and the password. */
+        /** Returns whether the relay rejected the username and password. */
         public boolean refusesLogin() {
             return code == UNAUTHORIZED;
         }
@@ -53,7 +56,7 @@ public final class AllocationProbe {
         } catch (ProbeClient.Stopped unreachable) {
             return new Found(false, -1, null, 0, unreachable.verdict().words());
         } catch (IOException closing) {
-            return new Found(false, -1, null, 0, "the connection to " + target + " broke: " + closing.getMessage());
+            return new Found(false, -1, null, 0, "the connection to " + target + " failed: " + closing.getMessage());
         }
     }
 }

@@ -20,7 +20,9 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** A client with one allocation, as plain as possible: MD5 keys, permissions, Send and Data indications. Blocks. */
+/**
+ * A minimal TURN client with one allocation. It uses MD5 keys, permissions, and Send and Data indications. Blocking.
+ */
 final class ProbeClient implements Closeable {
     private static final int UDP = 17;
     private static final int FIRST_WAIT_MILLIS = 250;
@@ -41,7 +43,7 @@ final class ProbeClient implements Closeable {
     private @Nullable TransportAddress mapped;
     private long roundTripMillis = -1;
 
-    /** A step that did not work, with its verdict. */
+    /** Signals that a step failed, and carries the result of the probe. */
     static final class Stopped extends Exception {
         private static final long serialVersionUID = 1L;
         private final transient ProbeVerdict verdict;
@@ -75,7 +77,8 @@ final class ProbeClient implements Closeable {
     private Stopped nothing(String detail) {
         return new Stopped(ProbeVerdict.silent(
                 "nothing arrived: relay " + target + " does not answer (" + detail
-                        + "): is it running, does a firewall drop this port, and is this its address (\"turn public-ip\")?",
+                        + "): check that it is running, that no firewall blocks this port, and that its "
+                        + "address is correct (\"turn public-ip\")",
                 target));
     }
 
@@ -84,14 +87,14 @@ final class ProbeClient implements Closeable {
         return failed instanceof PortUnreachableException || message == null ? "nothing listens there" : message;
     }
 
-    /** Allocates; the relayed address. */
+    /** Creates an allocation and returns the relayed address. */
     TransportAddress allocate() throws Stopped {
         StunMessage answer =
                 ask(StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));
         XorAddress address = new XorAddress();
         int at = answer.find(AttributeType.XOR_RELAYED_ADDRESS);
         if (at < 0 || !address.read(answer, at)) {
-            throw new Stopped(ProbeVerdict.refused("relay " + target + " gave no relayed address", 0));
+            throw new Stopped(ProbeVerdict.refused("relay " + target + " returned no relayed address", 0));
         }
         TransportAddress got = address.address();
         relayed = got;
@@ -104,7 +107,7 @@ final class ProbeClient implements Closeable {
         ask(StunMethod.CREATE_PERMISSION, into -> into.xorAddress(AttributeType.XOR_PEER_ADDRESS, peer));
     }
 
-    /** Sends data to a peer, once. */
+    /** Sends data to a peer without retransmission. */
     void send(TransportAddress peer, byte[] data) throws Stopped {
         ByteBuf into = Unpooled.buffer();
         writer.begin(into, StunMethod.SEND.type(StunClass.INDICATION), random.nextInt(), random.nextLong())
@@ -113,7 +116,7 @@ final class ProbeClient implements Closeable {
         put(writer.end());
     }
 
-    /** Whether this data came from a peer in this time. */
+    /** Returns whether this data arrives from a peer within the timeout. */
     boolean hears(byte[] data, int millis) throws Stopped {
         long until = System.nanoTime() + millis * 1_000_000L;
         while (true) {
@@ -144,7 +147,8 @@ final class ProbeClient implements Closeable {
             byte[] newRealm = answer.value(AttributeType.REALM);
             byte[] newNonce = answer.value(AttributeType.NONCE);
             if (newRealm == null || newNonce == null) {
-                throw new Stopped(ProbeVerdict.refused("relay " + target + " asks for no realm", code));
+                throw new Stopped(
+                        ProbeVerdict.refused("relay " + target + " sent a challenge without a realm or nonce", code));
             }
             realm = newRealm;
             nonce = newNonce;
@@ -154,19 +158,19 @@ final class ProbeClient implements Closeable {
                     new String(realm, StandardCharsets.UTF_8),
                     login.password());
         }
-        throw new Stopped(ProbeVerdict.refused("relay " + target + " calls every nonce stale", 438));
+        throw new Stopped(ProbeVerdict.refused("relay " + target + " rejects every nonce as stale", 438));
     }
 
     private ProbeVerdict refused(StunMethod method, int code) {
         String why = switch (code) {
             case 300 -> "it is being drained, or is full";
             case 401 ->
-                "it does not accept the probe's credentials: does it know the same keys, and is its"
-                        + " clock right? \"turn refusals\" on its node has the true cause";
+                "it does not accept the probe's credentials: check that it has the same keys and "
+                        + "that its clock is correct; \"turn refusals\" on its node shows the cause";
             case 403 -> "it may not relay to the other relay (\"turn refusals\" on its node names the rule)";
             case 486 -> "the quota of the probe's user or address is used up";
-            case 508 -> "it has no relayed port left, or is being drained alone";
-            default -> "\"turn refusals\" on its node has the cause";
+            case 508 -> "it has no free relay port, or is being drained and knows no alternate server";
+            default -> "\"turn refusals\" on its node shows the cause";
         };
         return ProbeVerdict.refused(
                 "refused: relay " + target + " answered " + code + " to " + method + ": " + why, code);
@@ -244,13 +248,13 @@ final class ProbeClient implements Closeable {
         return relayed;
     }
 
-    /** Where the relay sees this client; null before it has allocated. */
+    /** Returns this client's server-reflexive address, or null before it has an allocation. */
     @Nullable
     TransportAddress mapped() {
         return mapped;
     }
 
-    /** How long the last answer took; -1 while there was none. */
+    /** Returns the round-trip time of the last request, or -1 if no response has arrived. */
     long roundTripMillis() {
         return roundTripMillis;
     }

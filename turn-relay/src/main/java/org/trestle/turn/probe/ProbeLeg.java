@@ -19,7 +19,7 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.Framing;
 
-/** The way of one client to one relay; blocks. */
+/** A blocking connection from a probe client to one relay. */
 abstract class ProbeLeg implements Closeable {
     private static final int LARGEST = 65_600;
     private static final int CONNECT_MILLIS = 10_000;
@@ -34,10 +34,10 @@ abstract class ProbeLeg implements Closeable {
 
     abstract void send(ByteBuf message) throws IOException;
 
-    /** The next message, or null when none came in this time. */
+    /** Returns the next message, or null if none arrives within the timeout. */
     abstract @Nullable ByteBuf receive(int millis) throws IOException;
 
-    /** Whether what is sent can be lost, and has to be sent again. */
+    /** Returns whether the transport can lose messages, so that requests must be retransmitted. */
     abstract boolean loses();
 
     private static Socket connected(ProbeTarget target) throws IOException {
@@ -53,7 +53,10 @@ abstract class ProbeLeg implements Closeable {
         }
     }
 
-    /** Takes any certificate: the probe is about packets; credentials are never sent, only proved. */
+    /**
+     * Starts TLS and accepts any certificate. The probe tests only packet delivery, and it sends a proof of the
+     * password, never the password.
+     */
     private static Socket secured(Socket plain, ProbeTarget target) throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
@@ -65,7 +68,7 @@ abstract class ProbeLeg implements Closeable {
                             target.address().getPort(),
                             true);
         } catch (GeneralSecurityException missing) {
-            throw new IOException("this Java has no TLS", missing);
+            throw new IOException("this Java runtime does not support TLS", missing);
         }
     }
 
@@ -150,7 +153,7 @@ abstract class ProbeLeg implements Closeable {
                             ? Integer.MAX_VALUE
                             : Framing.frameLength(read, read.readerIndex());
                     if (length == Framing.NOT_TURN) {
-                        throw new IOException("what came is no TURN");
+                        throw new IOException("the response is not TURN");
                     }
                     if (read.readableBytes() >= length) {
                         byte[] message = new byte[length];

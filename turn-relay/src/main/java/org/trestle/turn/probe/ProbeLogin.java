@@ -1,6 +1,6 @@
 package org.trestle.turn.probe;
 
-/** What the probe shows relays. */
+/** The credentials that the probe presents to relays. */
 public record ProbeLogin(String username, String password) {
     @Override
     public String toString() {

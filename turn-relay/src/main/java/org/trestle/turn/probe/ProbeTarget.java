@@ -3,10 +3,10 @@ package org.trestle.turn.probe;
 import java.net.InetSocketAddress;
 
 /**
- * A relay to be tried.
+ * A relay to probe.
  *
- * @param name as people call it
- * @param way how to talk to it
+ * @param name the name shown to the operator
+ * @param way the transport to use
  */
 public record ProbeTarget(String name, InetSocketAddress address, Way way) {
 

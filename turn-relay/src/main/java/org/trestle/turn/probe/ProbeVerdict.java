@@ -3,12 +3,13 @@ package org.trestle.turn.probe;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a probe.
+ * The result of a probe.
  *
- * @param words one line for people, with the place and what to look at
- * @param roundTripMillis from one client over both relays to the other and back; -1 when it did not come back
- * @param code what the relay refused it with; 0 when it did not
- * @param silent the relay that has not answered at all, so that nothing was relayed; null when each has
+ * @param words one line for the operator that states where the probe failed and what to check
+ * @param roundTripMillis the time from one client through both relays to the other and back; -1 if the packet did not
+ *     return
+ * @param code the error code with which a relay refused; 0 if none refused
+ * @param silent the relay that did not answer at all, so that nothing was relayed; null if both answered
  */
 public record ProbeVerdict(
         Outcome outcome,
@@ -17,15 +18,15 @@ public record ProbeVerdict(
         int code,
         @Nullable ProbeTarget silent) {
 
-    /** The kinds of end. */
+    /** The possible outcomes. */
     public enum Outcome {
-        /** It went there and came back. */
+        /** The packet arrived and the reply returned. */
         RELAYED,
-        /** A relay did not answer, or nothing came out at the relayed port. */
+        /** A relay did not answer, or the packet did not arrive at the relayed port. */
         NOTHING_ARRIVED,
-        /** A relay said no. */
+        /** A relay refused a request. */
         REFUSED,
-        /** It went there, but did not come back. */
+        /** The packet arrived, but the reply did not return. */
         REPLY_LOST
     }
 

@@ -5,8 +5,8 @@ import java.security.SecureRandom;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Allocates on two relays (or twice on one), permits each the other, and sends a packet there and back. Takes a few
- * milliseconds when all is well and a few seconds when something is lost. Blocks.
+ * Creates allocations on two relays (or two on one relay), installs permissions for each other, and sends a packet in
+ * both directions. This takes a few milliseconds normally and a few seconds if packets are lost. Blocking.
  */
 public final class RelayProbe {
     private static final int PACKETS = 5;
@@ -21,14 +21,14 @@ public final class RelayProbe {
         this(login, random, 1);
     }
 
-    /** @param patience how many times longer than usual to wait before something counts as lost */
+    /** @param patience the factor by which all timeouts are multiplied */
     public RelayProbe(ProbeLogin login, SecureRandom random, int patience) {
         this.login = login;
         this.random = random;
         this.patience = patience;
     }
 
-    /** Runs once. */
+    /** Runs the probe once. */
     public ProbeVerdict run(ProbeTarget first, ProbeTarget second) {
         try (ProbeClient one = new ProbeClient(first, login, random, patience);
                 ProbeClient other = new ProbeClient(second, login, random, patience)) {
@@ -40,9 +40,9 @@ public final class RelayProbe {
             random.nextBytes(data);
             long begun = System.nanoTime();
             if (!carried(one, there, other, data)) {
-                return ProbeVerdict.nothing("nothing arrived: packets from the relayed address " + here + " of " + first
-                        + " do not come out at " + there + " of " + second
-                        + ": does a firewall drop UDP to or from the relayed ports?");
+                return ProbeVerdict.nothing(
+                        "nothing arrived: packets from the relayed address " + here + " of " + first + " do not reach "
+                                + there + " of " + second + ": does a firewall drop UDP to or from the relayed ports?");
             }
             random.nextBytes(data);
             if (!carried(other, here, one, data)) {
@@ -64,7 +64,9 @@ public final class RelayProbe {
         }
     }
 
-    /** Single packets may be lost on the way, so a few are sent. */
+    /**
+     * Returns whether the data reaches the other client. Sends several packets because individual packets may be lost.
+     */
     private boolean carried(ProbeClient from, TransportAddress peer, ProbeClient to, byte[] data)
             throws ProbeClient.Stopped {
         for (int i = 0; i < PACKETS; i++) {

@@ -1,6 +1,6 @@
 /**
- * A client that finds out whether relays really relay: it allocates on two of them and sends a packet from one to the other
- * and back. Decides what went wrong when it does not come. Blocks: never to be called on an event loop. Imports the codec.
+ * A client that tests relays end to end. It creates allocations on two relays, sends a packet in both directions, and
+ * diagnoses failures. Its calls block and must never run on an event loop. This package imports the STUN codec.
  */
 @NullMarked
 package org.trestle.turn.probe;

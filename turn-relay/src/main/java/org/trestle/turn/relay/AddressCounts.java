@@ -5,14 +5,15 @@ import java.util.concurrent.ConcurrentMap;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * How many of something each client address has. Of an IPv6 address the first 64 bits count, as one subscriber has all
- * that begin with them; ports do not count. An address is held only while it has one. Any thread, never waits.
+ * Counts and limits a resource per client address. Only the first 64 bits of an IPv6 address count, because one
+ * subscriber has the whole /64. Ports are ignored. An entry exists only while its count is positive. Thread-safe and
+ * non-blocking.
  */
 public final class AddressCounts {
     private final int most;
     private final ConcurrentMap<TransportAddress, Integer> counts = new ConcurrentHashMap<>();
 
-    /** @param most that one address may have, at least 1 */
+    /** @param most the limit per address, at least 1 */
     public AddressCounts(int most) {
         if (most < 1) {
             throw new IllegalArgumentException("each address must be allowed at least 1, not " + most);
@@ -20,7 +21,7 @@ public final class AddressCounts {
         this.most = most;
     }
 
-    /** Counts one more of {@code client}; false if it has as many as it may, and then nothing has changed. */
+    /** Increments the count of {@code client}. Returns false, and changes nothing, if it has reached the limit. */
     public boolean take(TransportAddress client) {
         boolean[] taken = new boolean[1];
         counts.compute(counted(client), (address, count) -> {
@@ -31,17 +32,17 @@ public final class AddressCounts {
         return taken[0];
     }
 
-    /** Gives back what {@link #take} counted. */
+    /** Reverses a successful {@link #take}. */
     public void giveBack(TransportAddress client) {
         counts.computeIfPresent(counted(client), (address, count) -> count == 1 ? null : count - 1);
     }
 
-    /** What {@code client} has now. */
+    /** Returns the current count of {@code client}. */
     public int of(TransportAddress client) {
         return counts.getOrDefault(counted(client), 0);
     }
 
-    /** How many addresses have one. */
+    /** Returns the number of addresses with a positive count. */
     public int addresses() {
         return counts.size();
     }

@@ -7,7 +7,10 @@ import org.trestle.turn.stun.ErrorCode;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Allocate: RFC 8656 section 7.2 in its order, RFC 6062 section 5.1, RFC 8016 section 3.1. */
+/**
+ * Handles Allocate requests: RFC 8656 section 7.2, with the checks in the specified order, RFC 6062 section 5.1 and RFC
+ * 8016 section 3.1.
+ */
 final class AllocateHandler {
     private final Relay.Parts parts;
     private final Answers answers;
@@ -34,7 +37,7 @@ final class AllocateHandler {
         tell(parts.settings().publicIpv4(), parts.settings().publicIpv6());
     }
 
-    /** What clients are told as the addresses of their relayed ports from now on. */
+    /** Sets the IP addresses that are advertised to clients in new relayed addresses. */
     void tell(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
         toldIpv4 = ipv4;
         toldIpv6 = ipv6;
@@ -55,7 +58,7 @@ final class AllocateHandler {
             return;
         }
         if (existing != null) {
-            allocations.end(existing, "its lifetime is over");
+            allocations.end(existing, "its lifetime expired");
         }
         AllocateWish wish = new AllocateWish(request.message());
         Refusal wrong = wrong(wish, request);
@@ -91,7 +94,8 @@ final class AllocateHandler {
         }
         if (wish.isTcp()
                 && (!request.leg().transport().isStream() || wish.hasEvenPort || wish.hasToken || wish.dontFragment)) {
-            return complain(wish, "a TCP allocation over UDP, or with what only UDP allocations have");
+            return complain(
+                    wish, "a TCP allocation over UDP, or with an attribute that is valid only for UDP allocations");
         }
         if (wish.hasToken && (wish.hasEvenPort || wish.hasFamily || wish.hasAdditional)) {
             return complain(wish, "RESERVATION-TOKEN with EVEN-PORT or an address family");
@@ -105,7 +109,7 @@ final class AllocateHandler {
                         || wish.reserves()
                         || wish.isTcp()
                         || wish.additional != AddressFamily.IPV6.number())) {
-            return complain(wish, "ADDITIONAL-ADDRESS-FAMILY that is not IPv6, or with what it excludes");
+            return complain(wish, "ADDITIONAL-ADDRESS-FAMILY that is not IPv6, or with an incompatible attribute");
         }
         AddressFamily family = family(wish);
         if (family == null || (!wish.hasToken && !wish.hasAdditional && !offers(family))) {
@@ -162,7 +166,10 @@ final class AllocateHandler {
         begin(request, wish, allocation);
     }
 
-    /** What this relay has no room for, another one may have: RFC 8656 section 7.2 lets a server redirect at any point. */
+    /**
+     * Refuses a request or, if this relay is full, redirects it to a relay with free capacity. RFC 8656 section 7.2
+     * allows a redirect at any point.
+     */
     private void refuse(AuthenticatedRequest request, Refusal reason) {
         boolean full = reason == Refusal.NO_PORTS || reason == Refusal.TOTAL_QUOTA;
         TransportAddress other =
@@ -174,7 +181,7 @@ final class AllocateHandler {
         }
     }
 
-    /** The socket that the request's token stands for; what it had taken of the quota is given back. */
+    /** Claims the socket that the request's token reserved, and releases the reservation's quota. */
     private Reservations.@Nullable Taken reserved(AuthenticatedRequest request, String account) {
         int at = request.message().find(AttributeType.RESERVATION_TOKEN);
         long token = request.message().bytes().getLong(at);
@@ -204,7 +211,7 @@ final class AllocateHandler {
         }
     }
 
-    /** RFC 8656 section 7.2: what the client asks for, within the default and the greatest. */
+    /** Returns the requested lifetime, clamped between the default and the maximum (RFC 8656 section 7.2). */
     int lifetime(long wanted) {
         int least = parts.settings().defaultLifetime();
         return wanted < least ? least : (int) Math.min(wanted, parts.settings().maxLifetime());
@@ -236,7 +243,10 @@ final class AllocateHandler {
         return null;
     }
 
-    /** A reserved port counts like an allocation, else a user could reserve all ports, one after the other. */
+    /**
+     * Opens an even port and reserves the next one. The reservation counts against the quota like an allocation;
+     * otherwise one user could reserve all ports.
+     */
     private @Nullable Refusal openPair(Allocation allocation, AddressFamily family) {
         String account = allocation.user().account();
         TransportAddress client = allocation.openedFrom();
@@ -255,7 +265,10 @@ final class AllocateHandler {
         return null;
     }
 
-    /** RFC 8656 section 7.2: one family is enough; why the other failed is told in ADDRESS-ERROR-CODE. */
+    /**
+     * Opens a socket for each address family. One is sufficient; ADDRESS-ERROR-CODE reports why the other failed (RFC
+     * 8656 section 7.2).
+     */
     private @Nullable Refusal openBoth(AllocateWish wish, Allocation allocation) {
         for (AddressFamily family : AddressFamily.values()) {
             boolean offered = offers(family);

@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMessage;
 
-/** What an Allocate asks for; numbers are -1 where the attribute is absent or cannot be read. */
+/** The parsed attributes of an Allocate request. A number is -1 if its attribute is absent or malformed. */
 final class AllocateWish {
     private static final int UDP = 17;
     private static final int TCP = 6;
@@ -22,7 +22,7 @@ final class AllocateWish {
     final int ticketLength;
     final boolean malformed;
 
-    /** What is wrong with it, for the operator. */
+    /** The reason why the request is invalid, for the operator. */
     String complaint = "";
 
     AllocateWish(StunMessage message) {

@@ -8,7 +8,7 @@ import org.trestle.turn.stun.ErrorCode;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.TransportAddress;
 
-/** One client's right to relay (RFC 8656 section 3.2), on the loop of its relay. */
+/** A TURN allocation (RFC 8656 section 3.2). It is confined to the event loop of its relay. */
 public final class Allocation {
     private final long id;
     private final RelayCredentials.Known user;
@@ -19,12 +19,12 @@ public final class Allocation {
     private final long transactionLow;
 
     ClientLeg leg;
-    /** When the last of its addresses expires. */
+    /** The time at which the last of its relayed addresses expires. */
     long expiresAt;
 
     private long ipv4ExpiresAt;
     private long ipv6ExpiresAt;
-    /** The lifetime that the Allocate was answered with, for its retransmissions. */
+    /** The lifetime granted in the Allocate response, kept for answering retransmissions. */
     int grantedSeconds;
 
     @Nullable
@@ -41,7 +41,7 @@ public final class Allocation {
 
     @Nullable
     TransportAddress relayedIpv6;
-    /** Why the family that was asked for beside the other could not be had (ADDRESS-ERROR-CODE). */
+    /** The reason why one family of a dual allocation could not be allocated (ADDRESS-ERROR-CODE). */
     @Nullable
     ErrorCode addressError;
 
@@ -56,7 +56,7 @@ public final class Allocation {
     final @Nullable Bandwidth bandwidth;
     final @Nullable Bandwidth userBandwidth;
 
-    /** Where it stands among the allocations of its relay; -1 when it has ended. */
+    /** The index in the relay's list of allocations; -1 after the allocation has ended. */
     int place = -1;
 
     long packetsToPeer;
@@ -84,7 +84,7 @@ public final class Allocation {
         this.transactionLow = message.transactionLow();
     }
 
-    /** Unique in this process. */
+    /** Returns an ID that is unique within this process. */
     public long id() {
         return id;
     }
@@ -93,7 +93,9 @@ public final class Allocation {
         return user;
     }
 
-    /** The client's address when it opened this: the quotas count it, wherever the client has moved since (RFC 8016). */
+    /**
+     * Returns the client's address at creation. Quotas count this address even after the client has moved (RFC 8016).
+     */
     TransportAddress openedFrom() {
         return openedFrom;
     }
@@ -121,7 +123,7 @@ public final class Allocation {
         return ipv4 != null && ipv6 != null;
     }
 
-    /** The family whose address has expired while the other's has not; null if there is none. */
+    /** Returns the family whose address has expired while the other is still valid, or null. */
     @Nullable
     AddressFamily expiredFamily(long now) {
         if (!isDual() || !isOpen(now)) {
@@ -137,7 +139,10 @@ public final class Allocation {
         return listener != null;
     }
 
-    /** Whether {@code request} repeats the one that made this allocation (RFC 8656 section 5). */
+    /**
+     * Returns whether {@code request} is a retransmission of the request that created this allocation (RFC 8656 section
+     * 5).
+     */
     boolean wasMadeBy(AuthenticatedRequest request) {
         StunMessage message = request.message();
         return message.transactionLow() == transactionLow

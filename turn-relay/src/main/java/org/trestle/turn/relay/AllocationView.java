@@ -4,20 +4,20 @@ import java.util.List;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * An allocation as it was at one moment.
+ * A snapshot of an allocation.
  *
- * @param id unique in this process
+ * @param id an ID that is unique within this process
  * @param client the five-tuple
- * @param username as in USERNAME
- * @param account whom the quotas count
- * @param keyLabel which key proved it, for example {@code epoch 7}
- * @param relayed the relayed addresses that the client was told, one or two
- * @param tcp whether it relays TCP to the peer (RFC 6062)
- * @param openedAtMillis wall clock
- * @param secondsLeft of its lifetime
- * @param permissions that are alive
- * @param channels that are alive
- * @param counts packets and bytes so far
+ * @param username the value of USERNAME
+ * @param account the account to which quotas apply
+ * @param keyLabel the key that authenticated the request, for example {@code epoch 7}
+ * @param relayed the one or two relayed addresses advertised to the client
+ * @param tcp whether it uses TCP to the peer (RFC 6062)
+ * @param openedAtMillis the creation time by the wall clock
+ * @param secondsLeft the remaining lifetime
+ * @param permissions the number of unexpired permissions
+ * @param channels the number of unexpired channel bindings
+ * @param counts the packets and bytes so far
  */
 public record AllocationView(
         long id,
@@ -33,7 +33,7 @@ public record AllocationView(
         int channels,
         Counts counts) {
 
-    /** Packets and payload bytes of one allocation; those dropped are not in the others. */
+    /** The packet and payload byte counts of one allocation. Dropped packets are not included in the other counts. */
     public record Counts(
             long packetsToPeer, long bytesToPeer, long packetsToClient, long bytesToClient, long packetsDropped) {}
 }

@@ -11,7 +11,7 @@ import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The allocations of one relay, and how they begin and end. */
+/** Holds the allocations of one relay and manages their life cycle. */
 final class Allocations {
     private static final AtomicLong IDS = new AtomicLong();
 
@@ -20,7 +20,7 @@ final class Allocations {
     private final RelayEndpoints endpoints;
     private final TcpPeers tcpPeers;
     private final List<Allocation> all = new ArrayList<>();
-    /** Those that a client may take along to another five-tuple (RFC 8016), by id. */
+    /** The allocations that may move to another five-tuple (RFC 8016), by ID. */
     private final Map<Long, Allocation> mobile = new HashMap<>();
 
     Allocations(Relay.Parts parts, RelayCounters counters, RelayEndpoints endpoints, TcpPeers tcpPeers) {
@@ -30,7 +30,7 @@ final class Allocations {
         this.tcpPeers = tcpPeers;
     }
 
-    /** An allocation without sockets; {@link #open} makes it one of these. */
+    /** Creates an allocation without sockets. {@link #open} registers it. */
     Allocation create(AuthenticatedRequest request) {
         long rate = parts.settings().bytesPerSecond();
         return new Allocation(
@@ -94,7 +94,7 @@ final class Allocations {
         parts.events().closed(last, why);
     }
 
-    /** Gives up one address of a dual allocation; the other one goes on. */
+    /** Releases one address of a dual allocation and keeps the other. */
     void endHalf(Allocation allocation, AddressFamily family) {
         if (family == AddressFamily.IPV4) {
             endpoints.close(allocation.ipv4);
@@ -112,7 +112,7 @@ final class Allocations {
         for (int i = all.size() - 1; i >= 0; i--) {
             Allocation allocation = all.get(i);
             if (!allocation.isOpen(now)) {
-                end(allocation, "its lifetime is over");
+                end(allocation, "its lifetime expired");
             } else if (allocation.user().expiresAtMillis() <= millis) {
                 end(allocation, "its credential has expired");
             } else {

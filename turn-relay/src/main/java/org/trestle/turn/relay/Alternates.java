@@ -3,29 +3,35 @@ package org.trestle.turn.relay;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Whether this relay takes new allocations, and who does if not. Thread-safe. */
+/** Decides whether this relay accepts new allocations, and selects an alternate server if it does not. Thread-safe. */
 public interface Alternates {
 
-    /** Whether new allocations are turned away (300 with an alternate, else 508). */
+    /** Returns whether new allocations are refused, with 300 if there is an alternate server and with 508 otherwise. */
     boolean isDraining();
 
-    /** A relay that lives, speaks the transport of {@code client} and its address family; null if none is known. */
+    /**
+     * Returns a running relay that supports the transport and address family of {@code client}, or null if none is
+     * known.
+     */
     @Nullable
     TransportAddress alternateFor(FiveTuple client);
 
-    /** The same for a relay that has room, because this one has none; null if none is known, and then it is 508. */
+    /**
+     * Returns such a relay with free capacity, for use when this relay is full. If the result is null, the client gets
+     * 508.
+     */
     @Nullable
     TransportAddress withRoomFor(FiveTuple client);
 
     /**
-     * A name that the certificate at {@code alternate} is for; null if none is known. Clients over TLS and DTLS need it
-     * (RFC 8489 section 10).
+     * Returns a name that the certificate of {@code alternate} covers, or null if none is known. TLS and DTLS clients
+     * need it (RFC 8489 section 10).
      */
     default @Nullable String nameAt(TransportAddress alternate) {
         return null;
     }
 
-    /** Takes every allocation. */
+    /** Accepts every allocation and knows no alternate server. */
     Alternates NONE = new Alternates() {
         @Override
         public boolean isDraining() {

@@ -15,8 +15,8 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Writes what goes back to a client, and counts and reports each refusal. What is sent to an address that has proved
- * nothing is at most twice as long as what came from it, else it is not sent.
+ * Writes responses to clients, and counts and reports each refusal. To prevent amplification, a response to an
+ * unverified address is sent only if it is at most twice as long as the request.
  */
 final class Answers {
     private final RelaySettings settings;
@@ -44,7 +44,7 @@ final class Answers {
         this.realm = settings.realm().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Begins a signed success; {@link #send} ends it. */
+    /** Begins a success response, which {@link #send} signs and sends. */
     StunWriter success(AuthenticatedRequest request) {
         return writer.respond(buffer(), request.message(), StunClass.SUCCESS);
     }
@@ -58,7 +58,7 @@ final class Answers {
         request.leg().send(writer.end());
     }
 
-    /** Refuses a request of a proved sender. */
+    /** Refuses an authenticated request. */
     void refuse(AuthenticatedRequest request, Refusal reason, String detail) {
         report(request.leg(), request.proof().user().username(), reason, detail);
         error(request, reason.code());
@@ -66,8 +66,8 @@ final class Answers {
     }
 
     /**
-     * Sends the client to another relay (RFC 8489 section 10). Its certificate's name is told to those whose transport has
-     * certificates, and whose MESSAGE-INTEGRITY-SHA256 makes the answer worth believing.
+     * Redirects the client to another relay (RFC 8489 section 10). The response includes the name in that relay's
+     * certificate only if the client uses TLS or DTLS and can verify the response with MESSAGE-INTEGRITY-SHA256.
      */
     void tryAlternate(
             AuthenticatedRequest request,
@@ -95,7 +95,10 @@ final class Answers {
         return writer.respond(buffer(), request.message(), StunClass.ERROR).error(code);
     }
 
-    /** Refuses with 401 or 438: all that a client needs to try again, the same bytes whatever the reason. */
+    /**
+     * Refuses with 401 or 438 and includes everything that the client needs to retry. The response does not reveal the
+     * reason.
+     */
     void challenge(ClientLeg leg, StunMessage request, @Nullable String username, Refusal reason, String detail) {
         report(leg, username, reason, detail);
         int fixed = Framing.STUN_HEADER + 8 + 4 + Framing.padded(realm.length);
@@ -117,7 +120,7 @@ final class Answers {
         finishUnsigned(leg, fingerprint);
     }
 
-    /** Refuses with an error that needs no more than its code, to a sender that has proved nothing. */
+    /** Refuses an unauthenticated request with an error that consists of only its code. */
     void refuseUnproved(ClientLeg leg, StunMessage request, @Nullable String username, Refusal reason, String detail) {
         report(leg, username, reason, detail);
         boolean fingerprint = request.has(AttributeType.FINGERPRINT);
@@ -129,8 +132,8 @@ final class Answers {
     }
 
     /**
-     * Answers a Binding request, which needs no credentials (RFC 8489 section 12). Clients of classic STUN know only the
-     * address that is not masked (section 11), and say in each request whether it is to be answered from another one.
+     * Answers a Binding request, which needs no credentials (RFC 8489 section 12). Classic STUN clients understand only
+     * MAPPED-ADDRESS (section 11), and they send CHANGE-REQUEST in every request, even when they want no change.
      */
     void binding(ClientLeg leg, StunMessage request, KnownAttributes known) {
         counters.add(RelayCounters.Count.BINDINGS, 1);
@@ -152,7 +155,7 @@ final class Answers {
         finishUnsigned(leg, request.has(AttributeType.FINGERPRINT));
     }
 
-    /** Begins any message: an indication, or a response to a request whose bytes are gone. */
+    /** Begins an indication, or a response to a request whose buffer has been released. */
     StunWriter begin(int type, int transactionHigh, long transactionLow) {
         return writer.begin(buffer(), type, transactionHigh, transactionLow);
     }
@@ -163,12 +166,12 @@ final class Answers {
         finishUnsigned(leg, fingerprint);
     }
 
-    /** What {@link #begin} began, unsigned. */
+    /** Completes the message that {@link #begin} began, without signing it. */
     ByteBuf end() {
         return writer.end();
     }
 
-    /** Counts and tells a refusal of a proved sender whose request is gone. */
+    /** Counts and reports the refusal of an authenticated request whose buffer has been released. */
     void report(ClientLeg leg, Proof proof, Refusal reason, String detail) {
         report(leg, proof.user().username(), reason, detail);
     }

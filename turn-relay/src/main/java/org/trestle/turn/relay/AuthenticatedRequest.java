@@ -2,5 +2,5 @@ package org.trestle.turn.relay;
 
 import org.trestle.turn.stun.StunMessage;
 
-/** A request whose sender has proved itself. The message is valid until the handler returns. */
+/** A request whose sender has been authenticated. The message is valid until the handler returns. */
 record AuthenticatedRequest(ClientLeg leg, StunMessage message, Proof proof) {}

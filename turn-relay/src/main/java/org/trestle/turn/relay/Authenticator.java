@@ -12,11 +12,12 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 
 /**
- * The long-term credential mechanism of a server: the checks of RFC 8489 section 9.2.4 in their order. Every refusal has
- * its true cause for the operator; the client cannot tell one 401 from another.
+ * The server side of the long-term credential mechanism. It performs the checks of RFC 8489 section 9.2.4 in the
+ * specified order. The operator sees the actual cause of each refusal, but all 401 responses look the same to the
+ * client.
  *
- * <p>A credential that has expired begins nothing, but goes on to prove who an allocation belongs to: a call may be longer
- * than its credential.
+ * <p>An expired credential cannot create an allocation, but it still authenticates the owner of an existing one,
+ * because a call may outlast its credential.
  */
 final class Authenticator {
     /** RFC 8489 section 14.3: fewer than 509 bytes. */
@@ -27,7 +28,10 @@ final class Authenticator {
     /** PASSWORD-ALGORITHMS as {@link org.trestle.turn.stun.StunWriter#passwordAlgorithms} writes it. */
     private static final byte[] OFFERED = {0, 2, 0, 0, 0, 1, 0, 0};
 
-    /** A password that is made into a key as others are, and then fits nothing, as long as a password may well be. */
+    /**
+     * A dummy password of typical length. It is turned into a key like a real password, but never authenticates a
+     * request.
+     */
     private static final String NOBODYS = "0123456789abcdefghijklmnopqr";
 
     private final RelayCredentials credentials;
@@ -49,7 +53,7 @@ final class Authenticator {
         this.answers = answers;
     }
 
-    /** The proof that {@code request} carries; null if it was refused, and answered. */
+    /** Authenticates {@code request}. Returns null if it was refused, in which case it has already been answered. */
     @Nullable
     Proof authenticate(ClientLeg leg, StunMessage request) {
         withdrawn = null;
@@ -88,7 +92,10 @@ final class Authenticator {
         return proof;
     }
 
-    /** Whose credentials the last request proved although the operator has taken them back; null if it did not. */
+    /**
+     * Returns the username if the last request was correctly signed with credentials that the operator has withdrawn,
+     * otherwise null.
+     */
     @Nullable
     String withdrawn() {
         return withdrawn;
@@ -98,7 +105,7 @@ final class Authenticator {
         return credentials.byHash(hash == null ? new byte[0] : hash);
     }
 
-    /** What is missing or cannot be, in words; empty if nothing. */
+    /** Describes a missing or invalid authentication attribute. Returns an empty string if there is none. */
     private static String incomplete(
             byte @Nullable [] name, byte @Nullable [] hash, byte @Nullable [] nonce, byte @Nullable [] claimedRealm) {
         if (nonce == null || claimedRealm == null) {
@@ -113,7 +120,7 @@ final class Authenticator {
         return hash != null && hash.length != USERHASH_BYTES ? "USERHASH has " + hash.length + " bytes" : "";
     }
 
-    /** The algorithm that made the key; null if somebody in between tampered with the choice. */
+    /** Returns the algorithm from which the key was derived, or null if the selection was tampered with in transit. */
     private static @Nullable PasswordAlgorithm algorithm(StunMessage request, byte[] nonce) {
         byte[] chosen = request.value(AttributeType.PASSWORD_ALGORITHM);
         byte[] offered = request.value(AttributeType.PASSWORD_ALGORITHMS);
@@ -151,7 +158,7 @@ final class Authenticator {
             RelayCredentials.Unknown answer,
             PasswordAlgorithm algorithm) {
         if (answer.retired().isEmpty()) {
-            // As much work as for a known user, so that the time does not tell who exists.
+            // Do as much work as for a known user, so that timing does not reveal which users exist.
             byte[] name = request.value(AttributeType.USERNAME);
             integrity.check(request, LongTermKey.of(algorithm, name == null ? OFFERED : name, realmText, NOBODYS));
         }
@@ -163,7 +170,7 @@ final class Authenticator {
         return outdated(leg, request, shown, signed);
     }
 
-    /** A key that counts no more, and its bytes, which have signed a request. */
+    /** A key that is no longer valid, and the key bytes with which a request was signed. */
     private record Signed(RelayCredentials.Retired retired, byte[] key) {}
 
     private @Nullable Signed signedWith(
@@ -177,7 +184,10 @@ final class Authenticator {
         return null;
     }
 
-    /** The proof of a key that has only expired, unless the request is for something new; else refuses with the reason. */
+    /**
+     * Accepts a key that has merely expired, unless the request is an Allocate. Otherwise refuses the request with the
+     * key's reason.
+     */
     private @Nullable Proof outdated(ClientLeg leg, StunMessage request, @Nullable String username, Signed signed) {
         RelayCredentials.Retired retired = signed.retired();
         if (username != null && retired.reason().isExpiry() && request.method() != StunMethod.ALLOCATE) {

@@ -2,10 +2,10 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** Bytes a second that may pass in each direction: what goes to peers takes nothing from what comes from them. */
+/** A bandwidth limit with an independent token bucket for each direction. */
 public record Bandwidth(TokenBucket toPeers, TokenBucket toClients) {
 
-    /** Null for 0, which is without limit. */
+    /** Creates a limit, or returns null for 0, which means unlimited. */
     public static @Nullable Bandwidth of(long bytesPerSecond) {
         return bytesPerSecond == 0
                 ? null

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * How many unauthenticated UDP requests of one network are answered per second, so that forged ones do little harm to the
- * network they name. Loopback is exempt: nobody else can send from there.
+ * Limits the rate of responses to unauthenticated UDP requests per network, so that spoofed requests do little harm to
+ * the network that they name. Loopback is exempt because remote senders cannot use its addresses.
  */
 final class ChallengeLimit {
     private final @Nullable NetworkRate rate;
@@ -19,7 +19,7 @@ final class ChallengeLimit {
                 : new NetworkRate(perSecond, TimeUnit.SECONDS.toNanos(1), random.nextLong(), nowNanos);
     }
 
-    /** Whether the request from {@code client} may be answered; counts it if so. */
+    /** Returns whether the request from {@code client} may be answered, and counts it if so. */
     boolean allows(FiveTuple client, long nowNanos) {
         return rate == null
                 || client.transport().isConnected()

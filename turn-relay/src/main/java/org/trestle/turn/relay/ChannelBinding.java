@@ -11,7 +11,7 @@ final class ChannelBinding {
     final InetSocketAddress peer;
     final RelaySocket socket;
     long expiresAt;
-    /** The {@link PeerPolicy#changes} of when its peer was found good. */
+    /** The value of {@link PeerPolicy#changes} when the policy last allowed this peer. */
     long judgedAt;
 
     ChannelBinding(int number, Permission permission, InetSocketAddress peer, RelaySocket socket) {

@@ -2,7 +2,10 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** The channels of one allocation, open-addressed twice: by number, and by the peer's transport address. */
+/**
+ * The channel bindings of one allocation, in two open-addressing hash tables: by channel number and by the peer's
+ * transport address.
+ */
 final class Channels {
     private static final int SMALLEST = 4;
 
@@ -22,7 +25,7 @@ final class Channels {
         return alive;
     }
 
-    /** The binding of {@code number}, alive or not. */
+    /** Returns the binding of {@code number}, even if it has expired. */
     @Nullable
     ChannelBinding find(int number) {
         int mask = byNumber.length - 1;
@@ -34,7 +37,7 @@ final class Channels {
         }
     }
 
-    /** The binding of this peer, alive or not. */
+    /** Returns the binding of this peer, even if it has expired. */
     @Nullable
     ChannelBinding find(long high, long low, int port) {
         int mask = byPeer.length - 1;
@@ -55,7 +58,7 @@ final class Channels {
         put(binding);
     }
 
-    /** Forgets those that have expired. */
+    /** Removes the expired bindings. */
     void sweep(long now) {
         for (ChannelBinding binding : byNumber) {
             if (binding != null && !binding.isAlive(now)) {

@@ -4,15 +4,16 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one client: a five-tuple of a UDP listener, or one connection. It lives on the loop of its {@link Relay}.
+ * A leg is the relay's transport to one client: a five-tuple on a UDP listener, or one connection. It is confined to
+ * the event loop of its {@link Relay}.
  *
- * <p>For UDP a leg is made for each datagram of an unknown five-tuple and forgotten after it, unless {@link #kept()}
- * was called meanwhile: so a client that has not authenticated leaves nothing behind.
+ * <p>For UDP, a leg is created for each datagram from an unknown five-tuple and then discarded, unless {@link #kept()}
+ * was called. An unauthenticated client therefore leaves no state behind.
  */
 public abstract class ClientLeg {
     private final FiveTuple fiveTuple;
 
-    /** The relay's own mark on the leg, so that a packet of a known client needs no second look-up. */
+    /** The leg's allocation, stored here so that a packet from a known client needs no second lookup. */
     @Nullable
     Allocation allocation;
 
@@ -34,23 +35,26 @@ public abstract class ClientLeg {
     }
 
     /**
-     * Sends one whole message (the frame, padded when the transport is a stream) and releases it, now or when the loop
-     * turns. What cannot be sent is dropped and counted by the leg.
+     * Sends one complete message, which is padded on a stream transport, and releases it, immediately or at the end of
+     * the loop iteration. The leg drops and counts messages that it cannot send.
      */
     public abstract void send(ByteBuf message);
 
     /** Ends the connection; does nothing for UDP. */
     public abstract void close();
 
-    /** From now on this leg has an allocation: later packets of its five-tuple must come with this very object. */
+    /**
+     * Called when the leg gets an allocation. Later packets of its five-tuple must be passed to the relay with this
+     * same object.
+     */
     public abstract void kept();
 
-    /** The leg has no allocation any more and may be forgotten. */
+    /** Called when the leg no longer has an allocation and may be discarded. */
     public abstract void released();
 
     /**
-     * RFC 6062: from now on the connection carries the bytes of {@code peer} and no messages; both directions, until
-     * either ends. Only for stream transports.
+     * Splices this connection to {@code peer} (RFC 6062). It then carries raw bytes in both directions, instead of
+     * messages, until either side closes. Only stream transports support this.
      */
     public abstract void splice(PeerConnection peer);
 }

@@ -2,32 +2,32 @@ package org.trestle.turn.relay;
 
 /** Why a packet or message was dropped without an answer. Each has a counter in {@link RelayCounters}. */
 public enum DropReason {
-    /** Not STUN, not ChannelData. */
+    /** The packet is neither STUN nor ChannelData. */
     GARBAGE,
-    /** STUN whose attributes do not fit, or whose fingerprint is wrong. */
+    /** A STUN message has attributes that exceed its length, or a wrong fingerprint. */
     MALFORMED,
-    /** ChannelData or an indication of a five-tuple that has no allocation. */
+    /** ChannelData or an indication came from a five-tuple that has no allocation. */
     NO_ALLOCATION,
-    /** ChannelData for a number that is not bound. */
+    /** ChannelData used a channel number that is not bound. */
     UNBOUND_CHANNEL,
-    /** To or from a peer without permission. */
+    /** There is no permission for the peer that the packet came from or was sent to. */
     NO_PERMISSION,
-    /** To a peer that the policy denies. */
+    /** The policy denies the destination peer. */
     PEER_DENIED,
-    /** From a peer, and with the headers that the client needs it would be longer than a message can be. */
+    /** A peer's packet would exceed the maximum message length with the headers that the client needs. */
     TOO_LARGE,
-    /** Beyond the bandwidth of the allocation. */
+    /** The packet exceeds the bandwidth limit of the allocation. */
     ALLOCATION_BANDWIDTH,
-    /** Beyond the bandwidth of the user. */
+    /** The packet exceeds the bandwidth limit of the user. */
     USER_BANDWIDTH,
-    /** Beyond the bandwidth of the relay. */
+    /** The packet exceeds the bandwidth limit of the relay. */
     TOTAL_BANDWIDTH,
-    /** An unauthenticated request beyond the rate of its network. */
+    /** An unauthenticated request exceeds the rate limit of its network. */
     CHALLENGE_RATE,
-    /** An unauthenticated request so small that no answer would be at most twice its size. */
+    /** An unauthenticated request is so small that every response would be more than twice its size. */
     TOO_SMALL_TO_ANSWER,
-    /** A response, or an indication that only servers send. */
+    /** The message is a response, or an indication that only servers send. */
     NOT_FOR_A_SERVER,
-    /** A Send indication that asks for what cannot be done, such as an unknown attribute. */
+    /** A Send indication cannot be processed, for example because of an unknown attribute. */
     UNUSABLE_INDICATION
 }

@@ -3,20 +3,22 @@ package org.trestle.turn.relay;
 import org.trestle.turn.stun.AddressFamily;
 
 /**
- * What the relay has of its range now. A port that it has for one transport and family may be somebody else's for the
- * others. Thread-safe, never waits.
+ * Reports which ports of its range the relay currently holds. A port that the relay holds for one transport and family
+ * may belong to another process for the others. Thread-safe and non-blocking.
  */
 @FunctionalInterface
 public interface HeldPorts {
 
     /**
-     * Whether the relay has this port.
+     * Returns whether the relay holds this port.
      *
-     * @param tcp whether peers of TCP are meant (RFC 6062), else UDP
+     * @param tcp true for TCP to the peer (RFC 6062), false for UDP
      */
     boolean holds(int port, AddressFamily family, boolean tcp);
 
-    /** How many ports were given back so far: while this stays the same, no answer of {@link #holds} turns to no. */
+    /**
+     * Returns the number of ports released so far. While it is unchanged, no result of {@link #holds} changes to false.
+     */
     default long releases() {
         return 0;
     }

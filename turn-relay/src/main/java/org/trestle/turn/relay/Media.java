@@ -16,12 +16,15 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** The way of media, both directions: RFC 8656 sections 11 and 12.5 to 12.7. Makes no object for ChannelData. */
+/**
+ * Forwards media in both directions (RFC 8656 sections 11 and 12.5 to 12.7). Forwarding ChannelData allocates no
+ * objects.
+ */
 final class Media {
     private static final int SEND = StunMethod.SEND.type(StunClass.INDICATION);
     private static final int DATA = StunMethod.DATA.type(StunClass.INDICATION);
     private static final int ATTRIBUTE_HEADER = 4;
-    /** With the greatest header before it, a payload up to this fits the 16 bits of a length. */
+    /** The largest payload that fits the 16-bit length field together with the largest header. */
     private static final int MAX_PAYLOAD = 0xffff - 2 * ATTRIBUTE_HEADER - 20 - 3;
 
     private final RelayClock clock;
@@ -44,7 +47,7 @@ final class Media {
         this.transactions = new SplittableRandom(seed);
     }
 
-    /** ChannelData of a client; takes {@code message} over. */
+    /** Handles ChannelData from a client and takes ownership of {@code message}. */
     void channelData(ClientLeg leg, ByteBuf message) {
         Allocation allocation = leg.allocation;
         DropReason drop = allocation == null ? DropReason.NO_ALLOCATION : forward(allocation, message);
@@ -54,7 +57,9 @@ final class Media {
         }
     }
 
-    /** Sends the payload on, or says why not; then {@code message} is still the caller's. */
+    /**
+     * Forwards the payload, or returns the reason for dropping it. In that case the caller still owns {@code message}.
+     */
     private @Nullable DropReason forward(Allocation allocation, ByteBuf message) {
         int start = message.readerIndex();
         if (message.readableBytes() < Framing.CHANNEL_HEADER) {
@@ -66,7 +71,7 @@ final class Media {
         }
         long now = clock.nanos();
         ChannelBinding binding = allocation.channels.find(message.getUnsignedShort(start));
-        // A dual allocation may have given up the family of the channel meanwhile.
+        // A dual allocation may have released the channel's address family in the meantime.
         if (binding == null || !binding.isAlive(now) || binding.socket.allocation != allocation) {
             return DropReason.UNBOUND_CHANNEL;
         }
@@ -84,7 +89,9 @@ final class Media {
         return drop;
     }
 
-    /** A port of our own may have become somebody else's since the channel was bound. */
+    /**
+     * Checks the peer policy again, because another process may have taken a local port since the channel was bound.
+     */
     private boolean isStillOpen(ChannelBinding binding) {
         long changes = policy.changes();
         if (changes == binding.judgedAt) {
@@ -98,7 +105,7 @@ final class Media {
         return true;
     }
 
-    /** A Send indication that has been read; {@code bytes} is what it was read from and is taken over. */
+    /** Handles a parsed Send indication and takes ownership of {@code bytes}, the buffer that contains it. */
     void send(ClientLeg leg, StunMessage message, ByteBuf bytes) {
         Allocation allocation = leg.allocation;
         DropReason drop = allocation == null ? DropReason.NO_ALLOCATION : forward(allocation, message, bytes);
@@ -143,7 +150,7 @@ final class Media {
         return drop;
     }
 
-    /** A datagram of a peer; takes {@code payload} over. */
+    /** Handles a datagram from a peer and takes ownership of {@code payload}. */
     void fromPeer(RelaySocket socket, long high, long low, int port, ByteBuf payload) {
         Allocation allocation = socket.allocation;
         if (allocation == null) {
@@ -178,7 +185,7 @@ final class Media {
         }
     }
 
-    /** An ICMP error about a datagram of {@code socket}: RFC 8656 section 11.5. */
+    /** Forwards an ICMP error about a datagram that {@code socket} sent (RFC 8656 section 11.5). */
     void icmp(RelaySocket socket, long high, long low, int port, int type, int code, int data) {
         Allocation allocation = socket.allocation;
         long now = clock.nanos();
@@ -199,7 +206,7 @@ final class Media {
         allocation.leg.send(out);
     }
 
-    /** Unreachable, time exceeded, and too big; RFC 8656 section 11.5. */
+    /** Returns whether the type is Destination Unreachable, Time Exceeded or Packet Too Big (RFC 8656 section 11.5). */
     private static boolean isForClients(boolean ipv4, int type) {
         return ipv4 ? type == 3 || type == 11 : type >= 1 && type <= 3;
     }
@@ -211,7 +218,7 @@ final class Media {
         return permission.isAlive(now) ? null : DropReason.NO_PERMISSION;
     }
 
-    /** Takes the bytes of a packet from what may pass in its direction. */
+    /** Charges a packet to the bandwidth limits for its direction. */
     private @Nullable DropReason pay(Allocation allocation, boolean toPeer, int length, long now) {
         if (allocation.bandwidth != null && !allocation.bandwidth.take(toPeer, length, now)) {
             return DropReason.ALLOCATION_BANDWIDTH;
@@ -244,7 +251,10 @@ final class Media {
         return writer.end();
     }
 
-    /** {@code payload}, or a copy of it, with this many writable bytes before and after; takes {@code payload} over. */
+    /**
+     * Returns {@code payload}, or a copy, with the given number of writable bytes before and after it. Takes ownership
+     * of {@code payload}.
+     */
     private ByteBuf roomy(ByteBuf payload, int before, int after) {
         if (payload.readerIndex() >= before && payload.writableBytes() >= after && !payload.isReadOnly()) {
             return payload;

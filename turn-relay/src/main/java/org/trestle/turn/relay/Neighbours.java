@@ -3,19 +3,21 @@ package org.trestle.turn.relay;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The relays of the other loops. A kernel spreads five-tuples over the loops, so a reservation (EVEN-PORT), a mobility
- * ticket or a connection id may come to another loop than the one that gave it out.
+ * Forwards requests to the relays of the other event loops. The kernel distributes five-tuples across the loops, so a
+ * reservation token (EVEN-PORT), mobility ticket or connection ID may arrive on a different loop than the one that
+ * issued it.
  */
 public interface Neighbours {
 
     /**
-     * Gives {@code message}, which came on {@code leg}, to the relay of loop {@code index}. Later messages of the leg
-     * must follow it if that relay calls {@link ClientLeg#kept()}. The message stays the caller's.
+     * Forwards {@code message}, which arrived on {@code leg}, to the relay of loop {@code index}. If that relay calls
+     * {@link ClientLeg#kept()}, later messages on the leg must be forwarded too. The caller keeps ownership of the
+     * message.
      *
-     * @return whether there is such a loop and it will get the message
+     * @return whether that loop exists and will receive the message
      */
     boolean pass(int index, ClientLeg leg, ByteBuf message);
 
-    /** A relay that is alone. */
+    /** The instance for a relay with a single event loop. */
     Neighbours NONE = (index, leg, message) -> false;
 }

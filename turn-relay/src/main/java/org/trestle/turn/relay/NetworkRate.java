@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * How often something may happen for each network (/24, or /48 for IPv6), where addresses are not proved and so nothing may
- * be kept for them: the table has a fixed size, and networks that share a row share its rate. Belongs to one loop.
+ * A rate limiter per network (/24 for IPv4, /48 for IPv6) for unverified source addresses, which must not be able to
+ * create state. The table has a fixed size, and networks that hash to the same row share its rate. Confined to one
+ * event loop.
  */
 public final class NetworkRate {
     private static final int ROW_BITS = 12;
@@ -17,9 +18,9 @@ public final class NetworkRate {
     private final long[] paidUntil = new long[1 << ROW_BITS];
 
     /**
-     * @param perSecond what each network may, at least 1
-     * @param burstNanos how much of it may come at once, as the time that it takes at this rate
-     * @param secret so that nobody can choose networks that share a row with another
+     * @param perSecond the rate per network, at least 1
+     * @param burstNanos the maximum burst, expressed as time at this rate
+     * @param secret the hash seed, which prevents attackers from choosing networks that collide
      */
     public NetworkRate(int perSecond, long burstNanos, long secret, long nowNanos) {
         nanosEach = SECOND / perSecond;
@@ -28,7 +29,7 @@ public final class NetworkRate {
         Arrays.fill(paidUntil, nowNanos);
     }
 
-    /** Whether {@code client} may once more; counts it if so. */
+    /** Returns whether the network of {@code client} is within its rate, and counts the event if so. */
     public boolean allows(TransportAddress client, long nowNanos) {
         int row = row(client.isIpv4() ? client.low() >>> 8 : client.high() >>> 16);
         long ahead = Math.max(paidUntil[row] - nowNanos, 0);

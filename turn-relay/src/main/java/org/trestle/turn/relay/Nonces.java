@@ -12,24 +12,24 @@ import javax.crypto.spec.SecretKeySpec;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Nonces that need no memory (RFC 8489 section 9.2): each is the number of a time slot and a keyed hash over that slot
- * and the five-tuple, so the relay recognizes its own and how old it is. The key changes every {@link #SLOTS_PER_ERA}
- * slots. Belongs to one loop.
+ * Creates and verifies stateless nonces (RFC 8489 section 9.2). A nonce consists of a time slot number and an HMAC of
+ * that slot and the five-tuple, so the relay can recognize its own nonces and determine their age. The key rotates
+ * every {@link #SLOTS_PER_ERA} slots. Confined to one event loop.
  */
 final class Nonces {
-    /** What begins a nonce that promises password algorithms (bit 0), RFC 8489 section 9.2. */
+    /** The nonce cookie that announces password algorithms (bit 0; RFC 8489 section 9.2). */
     static final String COOKIE = "obMatJos2gAAA";
 
-    /** The same, and that a client may send USERHASH (bit 1). */
+    /** The nonce cookie that also allows the client to send USERHASH (bit 1). */
     static final String COOKIE_WITH_ANONYMITY = "obMatJos2wAAA";
 
-    /** Characters of a nonce with cookie. */
+    /** The length in characters of a nonce with a cookie. */
     static final int FULL = 24;
 
-    /** Characters of a nonce where the answer must be short. */
+    /** The length in characters of a nonce for responses that must be short. */
     static final int SHORT = 12;
 
-    /** Characters where it must be shortest: 40 bits of hash. */
+    /** The minimum length in characters, which leaves 40 bits of hash. */
     static final int SHORTEST = 8;
 
     private static final int SLOTS_PER_LIFETIME = 4;
@@ -67,7 +67,7 @@ final class Nonces {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Whether {@code nonce} was made here for this client and is young enough. */
+    /** Checks that {@code nonce} was issued by this relay for this client and has not expired. */
     Verdict verify(byte[] nonce, FiveTuple client, long nowNanos) {
         String cookie = cookieOf(nonce);
         if (nonce.length != (cookie.isEmpty() ? SHORT : FULL) && nonce.length != SHORTEST) {
@@ -89,7 +89,7 @@ final class Nonces {
         return MessageDigest.isEqual(expected, found) ? Verdict.FRESH : Verdict.STALE;
     }
 
-    /** The cookie that {@code nonce} begins with, or nothing. */
+    /** Returns the cookie at the start of {@code nonce}, or an empty string. */
     static String cookieOf(byte[] nonce) {
         if (nonce.length < COOKIE.length()) {
             return "";
@@ -115,7 +115,10 @@ final class Nonces {
         return mac.doFinal();
     }
 
-    /** The key of the era of {@code slot}: eras alternate between two places, so that the last one stays at hand. */
+    /**
+     * Returns the key for the era of {@code slot}. Eras alternate between two cache entries, so that the previous key
+     * remains available.
+     */
     private byte[] keyOf(long slot) {
         long era = slot / SLOTS_PER_ERA;
         int place = (int) era & 1;
@@ -131,7 +134,7 @@ final class Nonces {
         try {
             return Mac.getInstance("HmacSHA256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has HmacSHA256", e);
+            throw new IllegalStateException("this Java runtime lacks HmacSHA256", e);
         }
     }
 
@@ -139,7 +142,7 @@ final class Nonces {
         try {
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
         } catch (InvalidKeyException e) {
-            throw new IllegalStateException("HMAC takes any key", e);
+            throw new IllegalStateException("HMAC rejected the key", e);
         }
     }
 }

@@ -8,15 +8,15 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** CreatePermission and ChannelBind: RFC 8656 sections 10.2 and 12.2. */
+/** Handles CreatePermission and ChannelBind requests (RFC 8656 sections 10.2 and 12.2). */
 final class PeerHandler {
-    private static final String UNREADABLE = "XOR-PEER-ADDRESS that cannot be read";
+    private static final String UNREADABLE = "malformed XOR-PEER-ADDRESS";
 
     private final Relay.Parts parts;
     private final Answers answers;
     private final XorAddress peer = new XorAddress();
 
-    /** What was wrong with the peer that was looked at last. */
+    /** The reason why the most recently checked peer was refused. */
     private String complaint = "";
 
     PeerHandler(Relay.Parts parts, Answers answers) {
@@ -24,7 +24,10 @@ final class PeerHandler {
         this.answers = answers;
     }
 
-    /** All addresses are judged before the first permission is made, so that a refusal changes nothing. */
+    /**
+     * Handles CreatePermission. All addresses are checked before the first permission is installed, so that a refusal
+     * changes nothing.
+     */
     void createPermission(AuthenticatedRequest request, Allocation allocation) {
         StunMessage message = request.message();
         int peers = 0;
@@ -86,7 +89,10 @@ final class PeerHandler {
         answers.send(request);
     }
 
-    /** Why {@code allocation} may not have this peer; null if it may, and then {@link #peer} is it. */
+    /**
+     * Returns the reason why {@code allocation} may not reach this peer, or null if it may. In that case {@link #peer}
+     * holds the address.
+     */
     @Nullable
     Refusal judge(Allocation allocation, StunMessage message, int at, int port) {
         complaint = "";
@@ -109,7 +115,10 @@ final class PeerHandler {
         return null;
     }
 
-    /** Like {@link #judge} of a peer that a packet or connection is to reach: its port counts, and 0 is none. */
+    /**
+     * Like {@link #judge}, but for the destination of a packet or connection: the port is checked too, and must not be
+     * 0.
+     */
     @Nullable
     Refusal judgePort(Allocation allocation, StunMessage message, int at) {
         complaint = "";
@@ -121,7 +130,7 @@ final class PeerHandler {
         return Refusal.BAD_REQUEST;
     }
 
-    /** The peer that {@link #judge} found good. */
+    /** Returns the peer that {@link #judge} last accepted. */
     TransportAddress judged() {
         return peer.address();
     }
@@ -136,7 +145,8 @@ final class PeerHandler {
         ChannelBinding binding = allocation.channels.find(number);
         ChannelBinding samePeer = allocation.channels.find(peer.high(), peer.low(), peer.port());
         if (binding != samePeer) {
-            complaint = binding != null ? "the channel has another peer" : "the peer has another channel";
+            complaint =
+                    binding != null ? "the channel is bound to another peer" : "the peer is bound to another channel";
             return Refusal.BAD_REQUEST;
         }
         RelaySocket socket = allocation.socket(family);

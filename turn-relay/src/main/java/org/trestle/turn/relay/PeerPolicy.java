@@ -2,25 +2,30 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** Which peers may be reached through the relay. Asked per permission, channel and Send indication. Thread-safe. */
+/**
+ * Decides which peers may be reached through the relay. It is consulted for each permission, channel binding and Send
+ * indication. Thread-safe.
+ */
 public interface PeerPolicy {
 
-    /** Stands for "any port": what a permission asks for. */
+    /** Stands for any port. Permissions use it because they apply to a whole IP address. */
     int ANY_PORT = -1;
 
     /**
-     * Why the peer must not be reached, in words for the log; null when it may be. The address is as in {@link
-     * org.trestle.turn.stun.TransportAddress}. With {@link #ANY_PORT} the answer is null if any port of the address may
-     * be reached; a permission so given does not open the ports that are denied.
+     * Returns the reason, for the log, why the peer must not be reached, or null if it may be. The address has the form
+     * used by {@link org.trestle.turn.stun.TransportAddress}. With {@link #ANY_PORT}, the result is null if at least
+     * one port of the address is allowed; such a permission does not open the denied ports.
      *
-     * @param tcp whether it is to be reached by TCP (RFC 6062), else by UDP
+     * @param tcp true if the peer is to be reached over TCP (RFC 6062), false for UDP
      */
     @Nullable
     String refuses(long high, long low, int port, boolean tcp);
 
-    /** Whether {@link #refuses} looks at the port of this address, so that each packet must be asked for. */
+    /** Returns whether {@link #refuses} depends on the port for this address, so that each packet must be checked. */
     boolean dependsOnPort(long high, long low);
 
-    /** While this stays the same, a port that was open stays open: what depends on ports need not be asked for again. */
+    /**
+     * Returns a change counter. While it is unchanged, an allowed port remains allowed and need not be checked again.
+     */
     long changes();
 }

@@ -5,7 +5,7 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** That the peers of one IP address may be spoken with, for five minutes (RFC 8656 section 9). */
+/** A permission to exchange data with one peer IP address for five minutes (RFC 8656 section 9). */
 final class Permission {
     static final long LIFETIME_NANOS = 300_000_000_000L;
 
@@ -14,7 +14,10 @@ final class Permission {
     /** Whether the policy denies some ports of this address. */
     final boolean dependsOnPort;
 
-    /** How many channels need this permission: as long as there is one, it is renewed here and not anew. */
+    /**
+     * The number of channel bindings that refer to this permission. While there are any, this object is refreshed
+     * instead of being replaced.
+     */
     int channels;
 
     long expiresAt;
@@ -34,7 +37,9 @@ final class Permission {
         expiresAt = now + LIFETIME_NANOS;
     }
 
-    /** The socket address of a port of this peer; the same object as long as the port stays the same. */
+    /**
+     * Returns the socket address for a port of this peer. The same object is returned as long as the port is unchanged.
+     */
     InetSocketAddress at(int port) {
         InetSocketAddress found = last;
         if (found == null || found.getPort() != port) {

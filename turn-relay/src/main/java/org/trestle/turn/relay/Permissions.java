@@ -2,7 +2,9 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** The permissions of one allocation: an open-addressed table by address, so that a look-up makes no object. */
+/**
+ * The permissions of one allocation, in an open-addressing hash table by address, so that a lookup allocates nothing.
+ */
 final class Permissions {
     private static final int SMALLEST = 4;
 
@@ -13,7 +15,7 @@ final class Permissions {
         return size;
     }
 
-    /** How many are alive. */
+    /** Returns the number of unexpired permissions. */
     int alive(long now) {
         int alive = 0;
         for (Permission permission : table) {
@@ -22,7 +24,7 @@ final class Permissions {
         return alive;
     }
 
-    /** The permission of this address, alive or not. */
+    /** Returns the permission for this address, even if it has expired. */
     @Nullable
     Permission find(long high, long low) {
         int mask = table.length - 1;
@@ -42,7 +44,7 @@ final class Permissions {
         size++;
     }
 
-    /** Forgets those that have expired. */
+    /** Removes the expired permissions. */
     void sweep(long now) {
         for (Permission permission : table) {
             if (permission != null && isOver(permission, now)) {

@@ -8,23 +8,27 @@ import java.util.function.IntPredicate;
 import org.trestle.turn.stun.AddressFamily;
 
 /**
- * The relay range: which ports are in use, shared by the relays of all loops; thread-safe without locks. Ports are
- * chosen at random by a cryptographic source, so that nobody can guess the next one (RFC 8656 section 7.2). UDP and TCP,
- * IPv4 and IPv6 share the numbers, and each port in use is known by what it is used for.
+ * Tracks which ports of the relay port range are in use. All event loops share it; it is thread-safe and lock-free.
+ * Ports are chosen with a cryptographic random source, so that the next port cannot be guessed (RFC 8656 section 7.2).
+ * UDP and TCP, and IPv4 and IPv6, share one set of numbers, and the pool records the transport and family of each port
+ * in use.
  */
 public final class PortPool implements HeldPorts {
-    /** None was free. */
+    /** The result if no port is free. */
     public static final int NONE = -1;
 
     private static final int UNUSED = 0;
 
-    /** After so many ports that others hold, something else is wrong, such as too few file descriptors. */
+    /**
+     * The number of failed binds after which the search stops. So many failures indicate another problem, such as a
+     * lack of file descriptors.
+     */
     private static final int MAX_FAILED_BINDS = 16;
 
     private final int first;
     private final int count;
     private final AtomicLongArray used;
-    /** For each port {@link #UNUSED}, or what {@link #use} makes of its use. */
+    /** For each port, either {@link #UNUSED} or its transport and family as encoded by {@link #use}. */
     private final AtomicIntegerArray uses;
 
     private final AtomicLong releases = new AtomicLong();
@@ -83,20 +87,21 @@ public final class PortPool implements HeldPorts {
     }
 
     /**
-     * Takes a free port that {@code bound} accepts (it tries to bind it), or {@link #NONE}.
+     * Acquires a free port for which {@code bound}, which tries to bind it, returns true. Returns {@link #NONE} if
+     * there is none.
      *
-     * @param tcp whether it is for peers of TCP
+     * @param tcp whether the port is for TCP peers
      */
     public int take(AddressFamily family, boolean tcp, IntPredicate bound) {
         return take(use(family, tcp), 1, port -> true, bound);
     }
 
-    /** Takes a free even port that {@code bound} accepts, for UDP. */
+    /** Acquires a free even UDP port that {@code bound} accepts. */
     public int takeEven(AddressFamily family, IntPredicate bound) {
         return take(use(family, false), 1, port -> (port & 1) == 0, bound);
     }
 
-    /** The same with the next one, both free; {@code bound} is asked with the even one and must bind both. */
+    /** Acquires a free even port and the next port. {@code bound} is called with the even port and must bind both. */
     public int takePair(AddressFamily family, IntPredicate bound) {
         return take(use(family, false), 2, port -> (port & 1) == 0, bound);
     }
@@ -147,7 +152,7 @@ public final class PortPool implements HeldPorts {
         }
     }
 
-    /** Makes a port free again. */
+    /** Releases a port. */
     public void giveBack(int port) {
         int index = port - first;
         long bit = 1L << index;

@@ -3,20 +3,20 @@ package org.trestle.turn.relay;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
-/** How much one account, and all together, may use. Shared by the relays of all loops: thread-safe, never waits. */
+/** The quotas per account and in total. All event loops share one instance. Thread-safe and non-blocking. */
 public interface Quotas {
 
     /**
-     * Takes one allocation for {@code account}.
+     * Acquires quota for one allocation of {@code account}.
      *
-     * @param client whose address counts too
-     * @return null, or {@link Refusal#USER_QUOTA}, {@link Refusal#ADDRESS_QUOTA} or {@link Refusal#TOTAL_QUOTA}: then
-     *     nothing was taken
+     * @param client the client, whose address has a quota too
+     * @return null on success; otherwise {@link Refusal#USER_QUOTA}, {@link Refusal#ADDRESS_QUOTA} or
+     *     {@link Refusal#TOTAL_QUOTA}, and nothing was acquired
      */
     @Nullable
     Refusal take(String account, TransportAddress client);
 
-    /** Gives back what {@link #take} took for the same account and client. */
+    /** Releases the quota that {@link #take} acquired for the same account and client. */
     void giveBack(String account, TransportAddress client);
 
     /** The bandwidth of {@code account}, shared by its allocations; null when there is no limit. */

@@ -6,7 +6,9 @@ import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunWriter;
 
-/** Refresh: RFC 8656 section 8.2, and RFC 8016 section 3.2 for a client that has moved. */
+/**
+ * Handles Refresh requests (RFC 8656 section 8.2), including those of a client that has moved (RFC 8016 section 3.2).
+ */
 final class RefreshHandler {
     private final Relay.Parts parts;
     private final Answers answers;
@@ -46,21 +48,21 @@ final class RefreshHandler {
         refresh(request, allocation, moves);
     }
 
-    /** The allocation that the ticket of a new five-tuple stands for; null if it was refused. */
+    /** Returns the allocation for a ticket that arrived on a new five-tuple, or null if the request was refused. */
     private @Nullable Allocation moved(AuthenticatedRequest request, byte[] ticket) {
         if (!parts.settings().mobility()) {
             answers.refuse(request, Refusal.MOBILITY_FORBIDDEN, "");
             return null;
         }
         if (!Tickets.isTicket(ticket)) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that no relay of ours gave out");
+            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that this relay did not issue");
             return null;
         }
         Allocation found = Tickets.find(ticket, allocations);
         if (found == null) {
             answers.refuse(request, Refusal.ALLOCATION_MISMATCH, "the allocation of this MOBILITY-TICKET has ended");
         } else if (!Tickets.isNewest(ticket, found)) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that was used before, or is a guess");
+            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that was already used or is forged");
             return null;
         }
         return found;
@@ -104,7 +106,7 @@ final class RefreshHandler {
         answers.send(request);
     }
 
-    /** Ends all of it, or the address of one family as long as the other remains. */
+    /** Deletes the allocation, or only the address of one family if the other remains. */
     private void delete(Allocation allocation, @Nullable AddressFamily family) {
         if (family == null || !allocation.isDual()) {
             allocations.end(allocation, "the client ended it");

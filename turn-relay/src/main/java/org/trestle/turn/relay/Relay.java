@@ -17,17 +17,23 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * The relay of one event loop: all calls come from that loop. Bytes of clients and peers go in, messages come out
- * through {@link ClientLeg} and {@link RelaySocket}; whatever the bytes are, nothing is thrown for them.
+ * The TURN protocol logic of one event loop. All calls must come from that loop. It receives bytes from clients and
+ * peers and sends through {@link ClientLeg} and {@link RelaySocket}. No input causes an exception.
  *
- * <p>The way of media makes no objects: ChannelData finds its binding by number, a peer's datagram finds its permission
- * by address, and the header of ChannelData is written into the room before the payload.
+ * <p>The media path allocates no objects: ChannelData finds its binding by number, a peer's datagram finds its
+ * permission by address, and the ChannelData header is written into the headroom before the payload.
  */
 public final class Relay {
-    /** Bytes that should be free before the payload of {@link #fromPeer}, for the header of a Data indication to IPv6. */
+    /**
+     * The number of bytes that should be free before the payload passed to {@link #fromPeer}, enough for the header of
+     * an IPv6 Data indication.
+     */
     public static final int HEADROOM = 64;
 
-    /** What a relay works with; all but {@code sockets}, {@code clock} and {@code allocator} are shared by all loops. */
+    /**
+     * The dependencies of a relay. All event loops share them, except for {@code sockets}, {@code clock} and
+     * {@code allocator}.
+     */
     public record Parts(
             RelaySettings settings,
             RelaySockets sockets,
@@ -80,12 +86,12 @@ public final class Relay {
     private final PeerHandler peers;
 
     /**
-     * @param index of this loop among those that share the ports, 0 to 255
-     * @param random a cryptographic source for tokens, tickets and ids
+     * @param index the index of this event loop among those that share the ports, 0 to 255
+     * @param random a cryptographic source for tokens, tickets and IDs
      */
     public Relay(int index, Parts parts, SecureRandom random) {
         if (index < 0 || index > 0xff) {
-            throw new IllegalArgumentException("a process may have 256 relays, and this is number " + index);
+            throw new IllegalArgumentException("the relay index must be 0 to 255, not " + index);
         }
         this.index = index;
         this.parts = parts;
@@ -116,8 +122,8 @@ public final class Relay {
     }
 
     /**
-     * One whole message of a client: a datagram, or one frame of a stream as {@link
-     * org.trestle.turn.stun.Framing#frameLength} cuts it. Takes {@code bytes} over.
+     * Handles one complete message from a client: a datagram, or one stream frame as delimited by
+     * {@link org.trestle.turn.stun.Framing#frameLength}. Takes ownership of {@code bytes}.
      */
     public void fromClient(ClientLeg leg, ByteBuf bytes) {
         if (bytes.isReadable() && Framing.isChannelData(bytes.getByte(bytes.readerIndex()))) {
@@ -144,7 +150,10 @@ public final class Relay {
         bytes.release();
     }
 
-    /** No message of today's STUN: a Binding request of yesterday's, or nothing. */
+    /**
+     * Handles bytes that are not a valid RFC 8489 message. They are either a classic STUN Binding request or are
+     * dropped.
+     */
     private void unreadable(ClientLeg leg, ByteBuf bytes) {
         if (message.readClassicBinding(bytes)) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
@@ -155,8 +164,8 @@ public final class Relay {
     }
 
     /**
-     * Whether the method is one that a server has, and the class one that the method has. What is not is discarded
-     * silently (RFC 8489 section 6.3): it may be no STUN at all.
+     * Returns whether a server handles this combination of method and class. Other messages are silently discarded (RFC
+     * 8489 section 6.3), because they may not be STUN at all.
      */
     private boolean isForThisServer() {
         StunMethod method = message.method();
@@ -164,7 +173,10 @@ public final class Relay {
         return request || Media.isSend(message);
     }
 
-    /** More attributes than are looked at: a request is told so, unsigned, as its own signature was not reached. */
+    /**
+     * Handles a message with too many attributes. A request gets an unsigned error, because its integrity attribute was
+     * not parsed.
+     */
     private void overfull(ClientLeg leg) {
         if (message.messageClass() == StunClass.REQUEST) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
@@ -201,16 +213,22 @@ public final class Relay {
         }
     }
 
-    /** Ends the allocation of a client that has just proved the credentials of it, which somebody took back meanwhile. */
+    /**
+     * Ends the leg's allocation if the client has just signed a request with that allocation's credentials, and they
+     * have been withdrawn.
+     */
     private void endWithdrawn(ClientLeg leg) {
         Allocation allocation = leg.allocation;
         String withdrawn = authenticator.withdrawn();
         if (allocation != null && allocation.user().username().equals(withdrawn)) {
-            allocations.end(allocation, "its credentials were taken back");
+            allocations.end(allocation, "its credentials were withdrawn");
         }
     }
 
-    /** The loop that a request belongs to: another one than this if it names what that one gave out. */
+    /**
+     * Returns the event loop that must handle a request. This is another loop if the request contains a token, ticket
+     * or ID that that loop issued.
+     */
     private int home(ClientLeg leg, StunMethod method) {
         if (leg.allocation != null) {
             return index;
@@ -265,42 +283,47 @@ public final class Relay {
     }
 
     /**
-     * A datagram of a peer; the address is as in {@link org.trestle.turn.stun.TransportAddress}. Takes {@code payload}
-     * over; {@link #HEADROOM} bytes before its reader index may be overwritten if they are there, and 3 after its writer
-     * index.
+     * Handles a datagram from a peer. The address has the form used by {@link org.trestle.turn.stun.TransportAddress}.
+     * Takes ownership of {@code payload}, and may overwrite {@link #HEADROOM} bytes before its reader index, if
+     * present, and 3 bytes after its writer index.
      */
     public void fromPeer(RelaySocket socket, long high, long low, int port, ByteBuf payload) {
         media.fromPeer(socket, high, low, port, payload);
     }
 
-    /** A peer's connection was accepted (RFC 6062 section 5.3). */
+    /** Handles a connection accepted from a peer (RFC 6062 section 5.3). */
     public void fromPeer(RelayListener listener, PeerConnection connection) {
         tcpPeers.accepted(listener, connection);
     }
 
     /**
-     * An ICMP error for a datagram that {@code socket} sent to this peer (RFC 8656 section 11.5).
+     * Handles an ICMP error for a datagram that {@code socket} sent to this peer (RFC 8656 section 11.5).
      *
-     * @param data for "too big" the next hop's MTU, else 0 (RFC 8656 section 18.13)
+     * @param data the next hop's MTU for Packet Too Big, otherwise 0 (RFC 8656 section 18.13)
      */
     public void icmp(RelaySocket socket, long high, long low, int port, int type, int code, int data) {
         media.icmp(socket, high, low, port, type, code, data);
     }
 
-    /** A peer's connection is gone, before or after it was spliced. */
+    /** Handles the closing of a peer's connection, before or after it was spliced. */
     public void ended(PeerConnection connection) {
         tcpPeers.ended(connection);
     }
 
-    /** A client's connection is gone: its allocation ends, unless the client may resume it from elsewhere (RFC 8016). */
+    /**
+     * Handles the closing of a client's connection. Its allocation ends unless the client may resume it from another
+     * address (RFC 8016).
+     */
     public void gone(ClientLeg leg) {
         Allocation allocation = leg.allocation;
         if (allocation != null && allocation.ticket == null) {
-            allocations.end(allocation, "the client's connection is gone");
+            allocations.end(allocation, "the client's connection closed");
         }
     }
 
-    /** Ends what has expired. To be called about once a second; what has expired is never used, however late this is. */
+    /**
+     * Removes expired state. Call this about once per second. Expired state is never used, however late the call is.
+     */
     public void tick() {
         long now = parts.clock().nanos();
         allocations.tick(now);
@@ -308,12 +331,12 @@ public final class Relay {
         tcpPeers.tick(now);
     }
 
-    /** Looks at all allocations. */
+    /** Passes a snapshot of each allocation to {@code reader}. */
     public void forEach(Consumer<AllocationView> reader) {
         allocations.forEach(reader);
     }
 
-    /** Ends the allocation with this id, if it is here. */
+    /** Ends the allocation with this ID if it belongs to this relay. */
     public boolean end(long allocationId, String why) {
         return allocations.end(allocationId, why);
     }
@@ -321,18 +344,18 @@ public final class Relay {
     /**
      * Ends the allocations of clients that send their datagrams to {@code server}.
      *
-     * @return how many there were
+     * @return the number of allocations that ended
      */
     public int endDatagramsTo(TransportAddress server, String why) {
         return allocations.endDatagramsTo(server, why);
     }
 
-    /** From now on new allocations are told these addresses; null for a family that there are none of. */
+    /** Sets the addresses advertised for new allocations. Null disables an address family. */
     public void tell(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
         allocate.tell(ipv4, ipv6);
     }
 
-    /** Ends all allocations, and what is reserved. */
+    /** Ends all allocations and reservations. */
     public void close(String why) {
         allocations.close(why);
         reservations.close();

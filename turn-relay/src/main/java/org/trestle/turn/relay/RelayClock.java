@@ -1,15 +1,15 @@
 package org.trestle.turn.relay;
 
-/** Time for one relay; both may be cached for one turn of the loop. */
+/** The clocks of one relay. Both values may be cached for one iteration of the event loop. */
 public interface RelayClock {
 
     /** Monotonic nanoseconds. */
     long nanos();
 
-    /** The wall clock in milliseconds since 1970, for what people read and for credentials that expire. */
+    /** Returns the wall clock in milliseconds since 1970, for display and for credential expiry. */
     long epochMillis();
 
-    /** Real time. */
+    /** The system clocks. */
     RelayClock SYSTEM = new RelayClock() {
         @Override
         public long nanos() {

@@ -2,8 +2,9 @@ package org.trestle.turn.relay;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Counters of one relay: written by its loop alone, read by anyone. */
-@SuppressWarnings("EnumOrdinal") // the numbers never leave this object; an EnumMap would cost the hot path its arrays
+/** The counters of one relay. Only its event loop writes them; any thread may read them. */
+@SuppressWarnings(
+        "EnumOrdinal") // the ordinals never leave this object, and the hot path needs arrays instead of an EnumMap
 public final class RelayCounters {
     private static final int EVENTS = Count.values().length;
     private static final int REFUSALS = EVENTS;
@@ -12,7 +13,7 @@ public final class RelayCounters {
 
     private final AtomicLongArray values = new AtomicLongArray(TRANSPORTS + Transport.values().length);
 
-    /** What is counted, beside refusals and drops. */
+    /** The counters other than refusals and drops. */
     public enum Count {
         ALLOCATIONS_NOW,
         ALLOCATIONS_OPENED,
@@ -36,12 +37,12 @@ public final class RelayCounters {
         return values.getOpaque(DROPS + drop.ordinal());
     }
 
-    /** Allocations now whose clients come over this transport. */
+    /** Returns the current number of allocations whose clients use this transport. */
     public long get(Transport transport) {
         return values.getOpaque(TRANSPORTS + transport.ordinal());
     }
 
-    /** One allocation more, or less, whose client comes over this transport. */
+    /** Adjusts the number of allocations whose clients use this transport. */
     void add(Transport transport, long amount) {
         add(TRANSPORTS + transport.ordinal(), amount);
     }

@@ -5,75 +5,81 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
 /**
- * Who may allocate. Asked on the event loop for each authenticated request, so it answers at once from local memory,
- * and a revocation counts from the next request on. Thread-safe.
+ * Looks up the credentials of users. It is called on the event loop for each authenticated request, so it must answer
+ * from local memory without blocking. A revocation applies from the next request on. Thread-safe.
  */
 public interface RelayCredentials {
 
-    /** What is known of the user with this name; {@code username} are the bytes of the attribute, any bytes. */
+    /** Looks up a user by name. {@code username} is the raw attribute value and may contain any bytes. */
     Answer byName(byte[] username);
 
-    /** What is known of the user whose USERHASH is {@code userHash} (32 bytes; RFC 8489 section 14.4). */
+    /** Looks up a user by USERHASH (32 bytes; RFC 8489 section 14.4). */
     Answer byHash(byte[] userHash);
 
     /**
-     * Whether {@link #byHash} knows every user. Only then are clients told that they may hide their name; one that is
-     * told so sends USERHASH always.
+     * Returns whether {@link #byHash} can find every user. Only then is username anonymity offered, because a client
+     * that is offered it always sends USERHASH.
      */
     default boolean knowsHashes() {
         return false;
     }
 
     /**
-     * What the log says of a request in the name of a user who is known, when it proves none of the user's keys; empty for
-     * the usual words. Without secrets.
+     * Returns the log text for a request that names a known user but matches none of that user's keys, or an empty
+     * string for the default text. It must contain no secrets.
      */
     default String mismatch(String username) {
         return "";
     }
 
-    /** Known or not. */
+    /** The result of a lookup. */
     sealed interface Answer permits Known, Unknown {}
 
     /**
-     * A user that exists.
+     * A known user.
      *
-     * @param username the name as it stands in USERNAME: the allocation belongs to it (441 for another)
-     * @param account whom the quotas count, for example the name without its expiry
-     * @param keys the keys that count now; the order is the order in which they are tried, the likeliest first
-     * @param retired keys that count no more but explain a refusal, each with its reason
-     * @param expiresAtMillis when an allocation of this credential must be gone at the latest, as wall clock
-     *     milliseconds; {@link Long#MAX_VALUE} for never (it may then be refreshed as long as the credential is known)
+     * @param username the value of USERNAME; the allocation belongs to this name, and requests with another name get
+     *     441
+     * @param account the account to which quotas apply, for example the username without its expiry
+     * @param keys the valid keys in the order in which they are tried, most likely first
+     * @param retired keys that are no longer valid but can explain a refusal, each with its reason
+     * @param expiresAtMillis the wall clock time in milliseconds at which allocations with this credential must end;
+     *     {@link Long#MAX_VALUE} if they may be refreshed for as long as the credential is known
      */
     record Known(String username, String account, List<Key> keys, List<Retired> retired, long expiresAtMillis)
             implements Answer {
-        /** Whose credential is over: good for what the user has, and for nothing that a quota would count. */
+        /**
+         * Returns a user with an expired credential, which is valid for existing allocations but for nothing that
+         * counts against a quota.
+         */
         static Known expired(String username, Key key) {
             return new Known(username, username, List.of(key), List.of(), Long.MAX_VALUE);
         }
     }
 
     /**
-     * No usable credential.
+     * The result if there is no usable credential.
      *
-     * @param reason what the log says of a request that proves none of {@code retired}; with {@code detail}
-     * @param retired keys that count no more: the one that a request proves is the reason
+     * @param reason the reason that is logged, with {@code detail}, for a request that matches none of {@code retired}
+     * @param retired keys that are no longer valid; if the request matches one, that key determines the reason
      */
     record Unknown(Refusal reason, String detail, List<Retired> retired) implements Answer {}
 
     /**
-     * A key that no longer counts, for example of an epoch that was rotated away. One that has only expired opens no
-     * allocation any more, but renews those that were opened with it.
+     * A key that is no longer valid, for example after a rotation. A key that has merely expired cannot create
+     * allocations, but can refresh those that were created with it.
      */
     record Retired(Key key, Refusal reason, String detail) {}
 
-    /** One password as the keys of the long-term mechanism. */
+    /** The long-term credential keys derived from one password. */
     interface Key {
 
-        /** The name for the log and the counters, for example {@code epoch 7}; never secret. */
+        /** Returns the label for logs and counters, for example {@code epoch 7}. It is never secret. */
         String label();
 
-        /** The key for {@code algorithm}, which must not be changed; null if it cannot be made. */
+        /**
+         * Returns the key for {@code algorithm}, or null if it cannot be derived. The caller must not modify the array.
+         */
         byte @Nullable [] bytes(PasswordAlgorithm algorithm);
     }
 }

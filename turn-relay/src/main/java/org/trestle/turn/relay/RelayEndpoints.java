@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AddressFamily;
 
-/** Opens and closes the sockets of the relay range, so that no port is ever lost or given twice. */
+/** Opens and closes sockets in the relay port range, and ensures that no port is leaked or assigned twice. */
 final class RelayEndpoints {
     private final PortPool ports;
     private final RelaySockets sockets;

@@ -2,23 +2,26 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a relay tells of its work, for logs and usage. Called on the loop: must not wait. Packets are not events. */
+/**
+ * Receives the events of a relay, for logging and usage statistics. It is called on the event loop and must not block.
+ * Individual packets are not reported.
+ */
 public interface RelayEvents {
 
     void opened(AllocationView allocation);
 
-    /** @param why in words, for example {@code the client ended it} */
+    /** @param why a description, for example {@code the client ended it} */
     void closed(AllocationView allocation, String why);
 
     /**
-     * A request was refused.
+     * Called when a request was refused.
      *
-     * @param username as the client gave it, any characters; null if it gave none
-     * @param detail what is special about this case, for example {@code expired 3 h ago}; may be empty
+     * @param username the untrusted username that the client sent; null if it sent none
+     * @param detail specifics of this case, for example {@code expired 3 h ago}; may be empty
      */
     void refused(FiveTuple client, @Nullable String username, Refusal reason, String detail);
 
-    /** Tells nobody. */
+    /** Ignores all events. */
     RelayEvents NONE = new RelayEvents() {
         @Override
         public void opened(AllocationView allocation) {}

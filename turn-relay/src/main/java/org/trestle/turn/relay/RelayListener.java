@@ -2,7 +2,10 @@ package org.trestle.turn.relay;
 
 import org.jspecify.annotations.Nullable;
 
-/** The listening TCP socket of an RFC 6062 allocation. What it accepts goes to {@link Relay#fromPeer(RelayListener, PeerConnection)}. */
+/**
+ * The listening TCP socket of an RFC 6062 allocation. Accepted connections are passed to
+ * {@link Relay#fromPeer(RelayListener, PeerConnection)}.
+ */
 public abstract class RelayListener {
     private final int port;
 

@@ -5,23 +5,25 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * What an operator decides about a relay, apart from who and whom. Seconds unless a name says otherwise.
+ * The settings of a relay, other than credentials and peer rules. Times are in seconds, and defaults are in
+ * parentheses.
  *
- * @param realm 1 to 12 bytes: a longer one would make the answer to a client's first packet more than twice as large as
- *     the packet, and so a weapon
- * @param publicIpv4 what clients are told as the IPv4 address of their relayed addresses; the port in it is ignored.
- *     Behind a 1:1 NAT it is the outer address; null if no IPv4 relayed addresses are given
+ * @param realm 1 to 12 bytes; a longer realm would make the response to a client's first packet more than twice as
+ *     large as that packet, which would allow amplification attacks
+ * @param publicIpv4 the IPv4 address advertised in relayed addresses, whose port is ignored. Behind a 1:1 NAT it is the
+ *     external address; null disables IPv4 relayed addresses
  * @param publicIpv6 the same for IPv6
- * @param defaultLifetime of an allocation, if the client does not ask for more (RFC 8656 section 3.2: 600)
- * @param maxLifetime that is granted (3600)
- * @param nonceLifetime after which a client must take a new nonce (600)
- * @param maxPermissions per allocation (128)
- * @param maxChannels per allocation (128)
- * @param maxConnections of one RFC 6062 allocation (64)
- * @param bytesPerSecond of one allocation in each direction; 0 for no limit
+ * @param defaultLifetime the lifetime of an allocation unless the client requests more (RFC 8656 section 3.2: 600)
+ * @param maxLifetime the maximum lifetime granted (3600)
+ * @param nonceLifetime the time after which a client needs a new nonce (600)
+ * @param maxPermissions the maximum number of permissions per allocation (128)
+ * @param maxChannels the maximum number of channels per allocation (128)
+ * @param maxConnections the maximum number of peer connections per RFC 6062 allocation (64)
+ * @param bytesPerSecond the bandwidth of one allocation in each direction; 0 for no limit
  * @param mobility whether RFC 8016 is offered
  * @param tcpRelay whether RFC 6062 is offered
- * @param challengesPerSecond unauthenticated UDP requests that are answered per second and /24 (IPv4) or /48 (IPv6)
+ * @param challengesPerSecond the number of unauthenticated UDP requests answered per second and per /24 (IPv4) or /48
+ *     (IPv6)
  */
 public record RelaySettings(
         String realm,
@@ -38,7 +40,7 @@ public record RelaySettings(
         boolean tcpRelay,
         int challengesPerSecond) {
 
-    /** The longest realm in bytes of UTF-8. */
+    /** The maximum length of the realm in UTF-8 bytes. */
     public static final int MAX_REALM_BYTES = 12;
 
     public RelaySettings {
@@ -48,12 +50,13 @@ public record RelaySettings(
         }
         int bytes = realm.getBytes(StandardCharsets.UTF_8).length;
         if (bytes == 0 || bytes > MAX_REALM_BYTES) {
-            throw new IllegalArgumentException("the realm \"" + realm + "\" has " + bytes + " bytes and may have 1 to "
-                    + MAX_REALM_BYTES + ", so that no answer is more than twice its request; choose a shorter word");
+            throw new IllegalArgumentException(
+                    "the realm \"" + realm + "\" has " + bytes + " bytes and may have 1 to " + MAX_REALM_BYTES
+                            + ", so that no response is more than twice as large as its request; choose a shorter realm");
         }
         if (defaultLifetime < 1 || maxLifetime < defaultLifetime) {
             throw new IllegalArgumentException("the default lifetime (" + defaultLifetime
-                    + " s) must be at least 1 s and at most the greatest lifetime (" + maxLifetime + " s)");
+                    + " s) must be at least 1 s and at most the maximum lifetime (" + maxLifetime + " s)");
         }
     }
 
@@ -75,7 +78,7 @@ public record RelaySettings(
                 1000);
     }
 
-    /** How long a connection to a peer may take (RFC 6062 section 5.2: at least 30 s). */
+    /** Returns the timeout for connecting to a peer (RFC 6062 section 5.2: at least 30 s). */
     public long connectTimeoutNanos() {
         return 30_000_000_000L;
     }

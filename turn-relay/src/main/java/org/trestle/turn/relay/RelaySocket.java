@@ -4,11 +4,14 @@ import io.netty.buffer.ByteBuf;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** A bound UDP socket of the relay range, for one family. What arrives goes to {@link Relay#fromPeer}. */
+/**
+ * A bound UDP socket of one address family in the relay port range. Received datagrams are passed to
+ * {@link Relay#fromPeer}.
+ */
 public abstract class RelaySocket {
     private final int port;
 
-    /** The relay's mark: whose socket this is; null while it is only reserved (EVEN-PORT). */
+    /** The allocation that owns this socket; null while the socket is only reserved (EVEN-PORT). */
     @Nullable
     Allocation allocation;
 
@@ -25,10 +28,11 @@ public abstract class RelaySocket {
     }
 
     /**
-     * Sends {@code payload} and releases it, now or when the loop turns. The {@code peer} object is the same for all
-     * packets of a permission or channel, so that runs to one peer can be found by identity.
+     * Sends {@code payload} and releases it, immediately or at the end of the loop iteration. The {@code peer} object
+     * is the same for all packets of a permission or channel, so that consecutive packets to one peer can be recognized
+     * by identity.
      *
-     * @param dontFragment set the DF bit for this datagram; see {@link RelaySockets#canSetDontFragment()}
+     * @param dontFragment whether to set the DF bit on this datagram; see {@link RelaySockets#canSetDontFragment()}
      */
     public abstract void send(ByteBuf payload, InetSocketAddress peer, boolean dontFragment);
 

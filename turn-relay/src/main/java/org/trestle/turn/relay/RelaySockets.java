@@ -5,15 +5,19 @@ import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * The sockets towards peers, on the loop of the relay that asks. The relay chooses ports ({@link PortPool}); this port
- * only binds them. All calls come from the loop; {@code bind} and {@code listen} must answer at once, without waiting.
+ * Creates the peer-facing sockets on the event loop of the calling relay. The relay chooses the ports
+ * ({@link PortPool}); this interface only binds them. All calls come from the event loop, so {@code bind} and
+ * {@code listen} must not block.
  */
 public interface RelaySockets {
 
-    /** Whether relayed addresses of {@code family} can be had here at all. */
+    /** Returns whether relayed addresses of {@code family} are available. */
     boolean supports(AddressFamily family);
 
-    /** Whether {@link RelaySocket#send} honours its DF flag; if not, DONT-FRAGMENT is an unknown attribute (420). */
+    /**
+     * Returns whether {@link RelaySocket#send} honors its DF flag. If it does not, DONT-FRAGMENT is treated as an
+     * unknown attribute (420).
+     */
     boolean canSetDontFragment();
 
     /** A UDP socket bound to {@code port} on the relay's address of {@code family}, or null if the port is taken. */
@@ -25,12 +29,13 @@ public interface RelaySockets {
     RelayListener listen(AddressFamily family, int port);
 
     /**
-     * Connects from the address of {@code from} to {@code peer} (RFC 6062 section 5.2) and calls {@code outcome} once on
-     * the loop, later; after {@link RelaySettings#connectTimeoutNanos()} at the latest, with null for any failure.
+     * Connects from the address of {@code from} to {@code peer} (RFC 6062 section 5.2). Calls {@code outcome} exactly
+     * once, asynchronously on the event loop and within {@link RelaySettings#connectTimeoutNanos()}, with null on any
+     * failure.
      */
     void connect(RelayListener from, TransportAddress peer, Connected outcome);
 
-    /** Told once how a connect ended. */
+    /** Receives the result of a connection attempt exactly once. */
     interface Connected {
         void connected(@Nullable PeerConnection connection);
     }

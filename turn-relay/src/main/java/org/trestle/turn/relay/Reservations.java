@@ -9,8 +9,8 @@ import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Ports that wait for their second Allocate (RFC 8656 section 7.2, EVEN-PORT with R). A token's first byte is the loop
- * that has the socket; the other 56 bits are random.
+ * The ports reserved for a later Allocate request (RFC 8656 section 7.2, EVEN-PORT with the R bit). The first byte of a
+ * token is the index of the event loop that owns the socket; the other 56 bits are random.
  */
 final class Reservations {
     /** RFC 8656 section 7.2: at least 30 s. */
@@ -23,8 +23,8 @@ final class Reservations {
     private final Map<Long, Reserved> byToken = new HashMap<>();
 
     /**
-     * @param madeBy the account that may use it
-     * @param madeFrom the address that the quotas count
+     * @param madeBy the account that may use the reservation
+     * @param madeFrom the address whose quota it counts against
      */
     private record Reserved(
             RelaySocket socket, AddressFamily family, String madeBy, TransportAddress madeFrom, long expiresAt) {}
@@ -39,19 +39,24 @@ final class Reservations {
         this.endpoints = endpoints;
     }
 
-    /** Keeps {@code socket}, for which the caller has taken one of the quota of {@code account} and {@code client}. */
+    /**
+     * Reserves {@code socket} and returns its token. The caller must have acquired one unit of quota for
+     * {@code account} and {@code client}.
+     */
     long keep(RelaySocket socket, AddressFamily family, String account, TransportAddress client, long now) {
         long token = (long) index << 56 | random.nextLong() >>> 8;
         byToken.put(token, new Reserved(socket, family, account, client, now + LIFETIME_NANOS));
         return token;
     }
 
-    /** The loop that gave out {@code token}. */
+    /** Returns the index of the event loop that issued {@code token}. */
     static int loopOf(long token) {
         return (int) (token >>> 56);
     }
 
-    /** What {@code token} stands for, if it is alive and was given to the same account; it is then used up. */
+    /**
+     * Consumes the reservation for {@code token}. Returns null unless it is unexpired and belongs to the same account.
+     */
     @Nullable
     Taken take(long token, String account, long now) {
         Reserved found = byToken.get(token);

@@ -14,12 +14,12 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * TCP to the peer (RFC 6062): connections that wait for the peer, for the client's ConnectionBind, or carry bytes. A
- * connection id's first byte is the loop that knows it, the other 24 bits are random; it is worth nothing without the
- * credentials of its allocation.
+ * Manages TCP connections to peers (RFC 6062), each of which is connecting, waiting for the client's ConnectionBind, or
+ * spliced. The first byte of a connection ID is the index of its event loop, and the other 24 bits are random. An ID is
+ * useless without the credentials of its allocation.
  */
 final class TcpPeers {
-    /** RFC 6062 sections 4.4 and 5.4: a connection that nobody binds for so long is closed. */
+    /** The time after which an unbound connection is closed (RFC 6062 sections 4.4 and 5.4). */
     static final long BIND_NANOS = 30_000_000_000L;
 
     private static final int ATTEMPT = StunMethod.CONNECTION_ATTEMPT.type(StunClass.INDICATION);
@@ -32,7 +32,7 @@ final class TcpPeers {
     private final PeerHandler peers;
     private final Map<Integer, Link> links = new HashMap<>();
 
-    /** One peer of one allocation. */
+    /** The connection between one allocation and one peer. */
     private static final class Link {
         final int id;
         final Allocation allocation;
@@ -70,7 +70,7 @@ final class TcpPeers {
         return connectionId >>> 24;
     }
 
-    /** Connect: RFC 6062 section 5.2. */
+    /** Handles a Connect request (RFC 6062 section 5.2). */
     void connect(AuthenticatedRequest request, Allocation allocation) {
         RelayListener listener = allocation.listener;
         if (listener == null) {
@@ -94,7 +94,7 @@ final class TcpPeers {
         }
     }
 
-    /** What is needed to answer a Connect when its message is gone. */
+    /** The data needed to answer a Connect request after its buffer has been released. */
     private record PendingConnect(
             ClientLeg leg, int transactionHigh, long transactionLow, Proof proof, boolean fingerprint) {
         PendingConnect(AuthenticatedRequest request) {
@@ -113,7 +113,7 @@ final class TcpPeers {
 
     private void connected(PendingConnect pending, Link link, @Nullable PeerConnection connection) {
         if (links.get(link.id) != link) {
-            // Its allocation has ended meanwhile.
+            // The allocation has ended in the meantime.
             if (connection != null) {
                 connection.close();
             }
@@ -136,7 +136,7 @@ final class TcpPeers {
         return answers.begin(StunMethod.CONNECT.type(outcome), pending.transactionHigh(), pending.transactionLow());
     }
 
-    /** A peer connects: RFC 6062 section 5.3. */
+    /** Handles an incoming connection from a peer (RFC 6062 section 5.3). */
     void accepted(RelayListener listener, PeerConnection connection) {
         Allocation allocation = listener.allocation;
         long now = parts.clock().nanos();
@@ -163,7 +163,7 @@ final class TcpPeers {
                 && of(allocation).size() < parts.settings().maxConnections();
     }
 
-    /** ConnectionBind: RFC 6062 section 5.4. */
+    /** Handles a ConnectionBind request (RFC 6062 section 5.4). */
     void connectionBind(AuthenticatedRequest request) {
         StunMessage message = request.message();
         int at = message.find(AttributeType.CONNECTION_ID);
@@ -176,7 +176,10 @@ final class TcpPeers {
                 || link.bound
                 || !request.leg().transport().isStream()
                 || request.leg().allocation != null) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "no connection of this id waits for this leg");
+            answers.refuse(
+                    request,
+                    Refusal.BAD_REQUEST,
+                    "no pending peer connection with this ID can be bound to this client connection");
             return;
         }
         if (!link.allocation.user().username().equals(request.proof().user().username())) {
@@ -189,12 +192,12 @@ final class TcpPeers {
         request.leg().splice(connection);
     }
 
-    /** A peer's connection is gone. */
+    /** Removes a peer connection that has closed. */
     void ended(PeerConnection connection) {
         links.values().removeIf(link -> link.connection == connection);
     }
 
-    /** All connections of an allocation end with it (RFC 6062 section 5). */
+    /** Closes all connections of an allocation that is ending (RFC 6062 section 5). */
     void end(Allocation allocation) {
         if (allocation.isTcp()) {
             of(allocation).forEach(this::close);

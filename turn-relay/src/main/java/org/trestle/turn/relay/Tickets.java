@@ -7,8 +7,9 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tickets that let a client take its allocation along (RFC 8016): the loop, the allocation, and 15 random bytes, as 32
- * characters. To clients they are opaque bytes, but one that is widely used keeps them as text that a zero would end.
+ * Creates and parses mobility tickets (RFC 8016). A ticket encodes the event loop index, the allocation ID and 15
+ * random bytes as 32 characters. Tickets are specified as opaque bytes, but a widely used client stores them as
+ * zero-terminated text.
  */
 final class Tickets {
     private static final int RANDOM_AT = 1 + Long.BYTES;
@@ -30,18 +31,18 @@ final class Tickets {
         return Base64.getUrlEncoder().encode(ticket);
     }
 
-    /** The loop that gave out {@code ticket}, or -1 if none did. */
+    /** Returns the index of the event loop that issued {@code ticket}, or -1 if the ticket is malformed. */
     static int loopOf(byte[] ticket) {
         byte[] decoded = decode(ticket);
         return decoded == null ? -1 : decoded[0] & 0xff;
     }
 
-    /** Whether {@code ticket} is one that this relay could have given out. */
+    /** Returns whether {@code ticket} has the format that this relay issues. */
     static boolean isTicket(byte[] ticket) {
         return decode(ticket) != null;
     }
 
-    /** The allocation that {@code ticket} was given out for; null when there is none, or none any more. */
+    /** Returns the allocation for which {@code ticket} was issued, or null if it does not exist. */
     static @Nullable Allocation find(byte[] ticket, Allocations allocations) {
         byte[] decoded = decode(ticket);
         return decoded == null

@@ -3,8 +3,8 @@ package org.trestle.turn.relay;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A limit on bytes per second that allows one second's worth at once. Thread-safe without locks; holds one number: the
- * time at which the bucket would be full again.
+ * A lock-free, thread-safe limit on bytes per second that allows a burst of one second. Its only state is the time at
+ * which the bucket will be full again.
  */
 public final class TokenBucket {
     private static final long BURST_NANOS = 1_000_000_000L;
@@ -14,12 +14,12 @@ public final class TokenBucket {
 
     public TokenBucket(long bytesPerSecond) {
         if (bytesPerSecond <= 0) {
-            throw new IllegalArgumentException(bytesPerSecond + " bytes/s is no limit that anything could pass");
+            throw new IllegalArgumentException(bytesPerSecond + " bytes/s is not a valid limit; it must be positive");
         }
         nanosPerByte = 1e9 / bytesPerSecond;
     }
 
-    /** Takes {@code bytes} if they are there. */
+    /** Consumes {@code bytes} tokens and returns true if they are available. */
     public boolean take(long bytes, long nowNanos) {
         long cost = (long) (bytes * nanosPerByte);
         while (true) {

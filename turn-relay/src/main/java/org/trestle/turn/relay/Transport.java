@@ -1,13 +1,16 @@
 package org.trestle.turn.relay;
 
-/** How a client reaches the relay. */
+/** The transport between a client and the relay. */
 public enum Transport {
     UDP,
     TCP,
     TLS,
     DTLS;
 
-    /** Whether the client's address has proved itself before the first request: nothing can be amplified. */
+    /**
+     * Returns whether a handshake has verified the client's address before the first request, which rules out
+     * amplification attacks.
+     */
     public boolean isConnected() {
         return this != UDP;
     }

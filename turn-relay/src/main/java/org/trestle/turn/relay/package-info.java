@@ -1,7 +1,8 @@
 /**
- * What a relay decides (RFC 8656, RFC 6062, RFC 8016): who may have an allocation, what it may reach, when it ends. One
- * {@link org.trestle.turn.relay.Relay} per event loop; nothing here opens a socket, starts a timer or waits. Sockets,
- * credentials, quotas and the clock come through ports. May import {@code stun} and netty's buffers.
+ * The TURN protocol logic (RFC 8656, RFC 6062, RFC 8016): which clients get an allocation, which peers it may reach,
+ * and when it ends. There is one {@link org.trestle.turn.relay.Relay} per event loop. Nothing in this package opens a
+ * socket, starts a timer or blocks; sockets, credentials, quotas and the clock are provided through interfaces. It may
+ * import {@code stun} and netty's buffers.
  */
 @NullMarked
 package org.trestle.turn.relay;

@@ -1,9 +1,11 @@
 package org.trestle.turn.stun;
 
-/** Attribute types by their names in the IANA registry "STUN Attributes"; those below 0x8000 must be understood. */
+/**
+ * The attribute types, named as in the IANA registry "STUN Attributes". Types below 0x8000 are comprehension-required.
+ */
 public final class AttributeType {
     public static final int MAPPED_ADDRESS = 0x0001;
-    /** Of classic STUN and RFC 5780. */
+    /** Defined by classic STUN and RFC 5780. */
     public static final int CHANGE_REQUEST = 0x0003;
 
     public static final int USERNAME = 0x0006;
@@ -37,7 +39,7 @@ public final class AttributeType {
     public static final int FINGERPRINT = 0x8028;
     public static final int MOBILITY_TICKET = 0x8030;
 
-    /** Whether a receiver that does not know {@code type} may go on (RFC 8489 section 14). */
+    /** Returns whether {@code type} is comprehension-optional (RFC 8489 section 14). */
     public static boolean isOptional(int type) {
         return type >= 0x8000;
     }

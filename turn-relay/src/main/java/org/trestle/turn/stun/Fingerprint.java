@@ -3,7 +3,7 @@ package org.trestle.turn.stun;
 import io.netty.buffer.ByteBuf;
 import java.util.zip.CRC32;
 
-/** FINGERPRINT: CRC-32 of what stands before it, xor "STUN" (RFC 8489 section 14.7). */
+/** The FINGERPRINT attribute: the CRC-32 of the preceding bytes, XORed with "STUN" (RFC 8489 section 14.7). */
 public final class Fingerprint {
     private static final int STUN = 0x5354554e;
 
@@ -13,7 +13,7 @@ public final class Fingerprint {
         return (int) crc.getValue() ^ STUN;
     }
 
-    /** Whether {@code message} has no fingerprint or a right one. */
+    /** Returns whether {@code message} has a correct fingerprint or none. */
     public static boolean isRightOrAbsent(StunMessage message) {
         int at = message.find(AttributeType.FINGERPRINT);
         if (at < 0) {

@@ -3,11 +3,11 @@ package org.trestle.turn.stun;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Which of STUN and ChannelData a message is, and how long one is on a stream (RFC 8656 sections 12.4 and 12.5, RFC
- * 7983 for the first byte).
+ * Distinguishes STUN from ChannelData and determines the length of a frame on a stream (RFC 8656 sections 12.4 and
+ * 12.5; RFC 7983 for the first byte).
  */
 public final class Framing {
-    /** Fewer bytes tell nothing about a frame's length. */
+    /** The number of bytes needed to determine the length of a frame. */
     public static final int PREFIX = 4;
 
     public static final int STUN_HEADER = 20;
@@ -15,7 +15,10 @@ public final class Framing {
     public static final int FIRST_CHANNEL = 0x4000;
     public static final int LAST_CHANNEL = 0x4fff;
 
-    /** Given by {@link #frameLength}: the bytes are neither STUN nor ChannelData, close the connection. */
+    /**
+     * The result of {@link #frameLength} for bytes that are neither STUN nor ChannelData. The caller should close the
+     * connection.
+     */
     public static final int NOT_TURN = -1;
 
     /**

@@ -8,8 +8,8 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
 /**
- * MESSAGE-INTEGRITY and MESSAGE-INTEGRITY-SHA256 (RFC 8489 sections 14.5 and 14.6). Holds one Mac of each kind, so it
- * belongs to one thread. Comparison takes the same time wherever the first difference is.
+ * Computes and verifies MESSAGE-INTEGRITY and MESSAGE-INTEGRITY-SHA256 (RFC 8489 sections 14.5 and 14.6). It holds one
+ * Mac of each kind and is not thread-safe. Comparisons take constant time.
  */
 public final class Integrity {
     private static final int SHA1_BYTES = 20;
@@ -19,19 +19,20 @@ public final class Integrity {
     private final Mac sha256 = mac("HmacSHA256");
     private byte[] scratch = new byte[1024];
 
-    /** What the integrity attributes of a message are worth for a key. */
+    /** The result of verifying a message with a key. */
     public enum Check {
-        /** Neither attribute is there. */
+        /** Neither attribute is present. */
         ABSENT,
-        /** One is there, of a length that it cannot have. */
+        /** The attribute has an invalid length. */
         MALFORMED,
         WRONG,
         RIGHT
     }
 
     /**
-     * Checks the strongest integrity attribute of {@code message}: SHA-256 if it is there, else SHA-1. A shortened
-     * SHA-256 is malformed: a usage would have to allow it (RFC 8489 section 14.6), and TURN does not.
+     * Verifies the strongest integrity attribute of {@code message}: SHA-256 if present, otherwise SHA-1. A truncated
+     * SHA-256 value is malformed, because a STUN usage must explicitly allow truncation (RFC 8489 section 14.6) and
+     * TURN does not.
      */
     public Check check(StunMessage message, byte[] key) {
         int at = message.find(AttributeType.MESSAGE_INTEGRITY_SHA256);
@@ -59,7 +60,7 @@ public final class Integrity {
         return MessageDigest.isEqual(expected, found) ? Check.RIGHT : Check.WRONG;
     }
 
-    /** The HMAC-SHA1 of bytes whose header already says the length that includes the attribute. */
+    /** Returns the HMAC-SHA1 of a message whose length field already includes the integrity attribute. */
     byte[] sha1(byte[] key, ByteBuf bytes, int start, int length) {
         load(bytes, start, length);
         return run(sha1, key, length);
@@ -81,7 +82,7 @@ public final class Integrity {
         try {
             mac.init(new HmacKey(key, mac.getAlgorithm()));
         } catch (InvalidKeyException e) {
-            throw new IllegalStateException("HMAC takes any key", e);
+            throw new IllegalStateException("HMAC rejected the key", e);
         }
         mac.update(scratch, 0, length);
         return mac.doFinal();
@@ -91,11 +92,13 @@ public final class Integrity {
         try {
             return Mac.getInstance(name);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has " + name, e);
+            throw new IllegalStateException("this Java runtime lacks " + name, e);
         }
     }
 
-    /** Unlike a SecretKeySpec it may be empty, as the password of classic short-term credentials may. */
+    /**
+     * An HMAC key that, unlike a SecretKeySpec, may be empty, as the password of classic short-term credentials may be.
+     */
     private record HmacKey(byte[] bytes, String algorithm) implements SecretKey {
         private static final long serialVersionUID = 1;
 

@@ -2,7 +2,10 @@ package org.trestle.turn.stun;
 
 import java.util.BitSet;
 
-/** Which attributes below 0x8000 an agent understands; for the others it must not act (RFC 8489 section 6.3). */
+/**
+ * The comprehension-required attributes (below 0x8000) that an agent understands. It must not act on a message that
+ * contains others (RFC 8489 section 6.3).
+ */
 public final class KnownAttributes {
     private final BitSet known = new BitSet();
 
@@ -12,14 +15,14 @@ public final class KnownAttributes {
         }
     }
 
-    /** These and one more. */
+    /** Returns a copy that also contains {@code type}. */
     public KnownAttributes and(int type) {
         KnownAttributes more = new KnownAttributes(type);
         more.known.or(known);
         return more;
     }
 
-    /** Whether {@code type} must be understood and is not. */
+    /** Returns whether {@code type} is comprehension-required and unknown. */
     public boolean isUnknown(int type) {
         return !AttributeType.isOptional(type) && !known.get(type);
     }

@@ -8,7 +8,7 @@ import java.text.Normalizer;
 /** Keys and user hashes of the long-term credential mechanism (RFC 8489 sections 9.2.2, 14.4 and 18.5.1). */
 public final class LongTermKey {
 
-    /** The key of {@code password} for {@code username}, which is taken as it came on the wire. */
+    /** Derives the key from {@code password} and {@code username}, which is used exactly as it was received. */
     public static byte[] of(PasswordAlgorithm algorithm, byte[] username, String realm, String password) {
         MessageDigest digest = digest(algorithm.digest());
         digest.update(username);
@@ -22,18 +22,18 @@ public final class LongTermKey {
         return of(algorithm, opaque(username).getBytes(StandardCharsets.UTF_8), realm, password);
     }
 
-    /** What a client sends in USERHASH instead of its name: SHA-256 of {@code username:realm}, 32 bytes. */
+    /** Returns the USERHASH that a client sends instead of its name: the 32-byte SHA-256 of {@code username:realm}. */
     public static byte[] userHash(String username, String realm) {
         return digest("SHA-256").digest((opaque(username) + ":" + opaque(realm)).getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * OpaqueString of RFC 8265 section 4.2 for what is legal in it: spaces become U+0020, then form C. Clients send their
-     * names like this (RFC 8489 section 14.3).
+     * Applies the OpaqueString profile (RFC 8265 section 4.2) to valid input: spaces become U+0020, and the result is
+     * normalized to NFC. Clients send usernames in this form (RFC 8489 section 14.3).
      */
     public static String opaque(String text) {
         if (isAscii(text)) {
-            return text; // for each request; so are nearly all
+            return text; // fast path: this runs for each request, and nearly all text is ASCII
         }
         StringBuilder mapped = new StringBuilder(text.length());
         text.codePoints()
@@ -55,7 +55,7 @@ public final class LongTermKey {
         try {
             return MessageDigest.getInstance(name);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has " + name, e);
+            throw new IllegalStateException("this Java runtime lacks " + name, e);
         }
     }
 

@@ -2,7 +2,7 @@ package org.trestle.turn.stun;
 
 import org.jspecify.annotations.Nullable;
 
-/** How a password becomes the key of the long-term credential mechanism (RFC 8489 sections 9.2.2 and 18.5). */
+/** The algorithm that derives a long-term credential key from a password (RFC 8489 sections 9.2.2 and 18.5). */
 public enum PasswordAlgorithm {
     MD5(0x0001, "MD5"),
     SHA_256(0x0002, "SHA-256");

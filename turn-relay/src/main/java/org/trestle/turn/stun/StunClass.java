@@ -14,7 +14,7 @@ public enum StunClass {
         this.bits = bits;
     }
 
-    /** The class bits as they stand in the message type. */
+    /** Returns the class bits in their positions within the message type. */
     public int bits() {
         return bits;
     }

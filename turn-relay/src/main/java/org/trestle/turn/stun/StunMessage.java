@@ -5,17 +5,20 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of one STUN message in a buffer: nothing is copied, and one view serves all messages of a loop, so that
- * reading makes no objects. It is valid until the next {@link #read} or until the buffer changes.
+ * A zero-copy view of one STUN message in a buffer. Each event loop reuses one view for all messages, so that parsing
+ * allocates nothing. The view is valid until the next {@link #read} or until the buffer changes.
  *
- * <p>Attributes after MESSAGE-INTEGRITY or MESSAGE-INTEGRITY-SHA256 are as if they were not there, except those that
- * RFC 8489 sections 14.5 and 14.6 name; of several attributes of one type the first counts (section 14).
+ * <p>Attributes after MESSAGE-INTEGRITY or MESSAGE-INTEGRITY-SHA256 are ignored, except for those named in RFC 8489
+ * sections 14.5 and 14.6. If an attribute occurs more than once, the first occurrence applies (section 14).
  */
 public final class StunMessage {
     /** RFC 8489 section 5. */
     public static final int MAGIC_COOKIE = 0x2112a442;
 
-    /** More attributes than a packet of Ethernet's size can have; what comes after them is not looked at. */
+    /**
+     * The maximum number of attributes parsed, which is more than an Ethernet-sized packet can contain. Further
+     * attributes are ignored.
+     */
     public static final int MAX_ATTRIBUTES = 512;
 
     private static final ByteBuf NOTHING = io.netty.buffer.Unpooled.EMPTY_BUFFER;
@@ -31,7 +34,7 @@ public final class StunMessage {
     private @Nullable StunMethod method;
     private StunClass messageClass = StunClass.REQUEST;
 
-    /** The type of a Binding request, all that there is of classic STUN. */
+    /** The type of a Binding request, the only classic STUN message that is supported. */
     private static final int BINDING_REQUEST = StunMethod.BINDING.type(StunClass.REQUEST);
 
     /** Whether the readable bytes begin like STUN: two zero bits, a length that is a multiple of 4, the cookie. */
@@ -44,19 +47,19 @@ public final class StunMessage {
     }
 
     /**
-     * Looks at the readable bytes of {@code message}, which must be exactly one message.
+     * Parses the readable bytes of {@code message}, which must be exactly one message.
      *
-     * @return whether it is one: header, length and every attribute fit (RFC 8489 section 6.3)
+     * @return whether the header, the length and all attribute lengths are valid (RFC 8489 section 6.3)
      */
     public boolean read(ByteBuf message) {
         return looksLikeStun(message) && readWhole(message);
     }
 
     /**
-     * Looks at a Binding request of a client that knows nothing of the cookie (RFC 3489): where it stands, such a client has
-     * bytes of a longer transaction id (RFC 8489 section 11).
+     * Parses a classic Binding request (RFC 3489), which has part of a longer transaction ID in place of the magic
+     * cookie (RFC 8489 section 11).
      *
-     * @return whether the readable bytes are one
+     * @return whether the readable bytes are such a request
      */
     public boolean readClassicBinding(ByteBuf message) {
         int at = message.readerIndex();
@@ -111,7 +114,7 @@ public final class StunMessage {
         return at == end;
     }
 
-    /** Forgets the buffer, which the caller may then release. */
+    /** Drops the reference to the buffer, which the caller may then release. */
     public void clear() {
         bytes = NOTHING;
         count = 0;
@@ -134,17 +137,17 @@ public final class StunMessage {
         return bytes;
     }
 
-    /** Where the message begins in {@link #bytes()}. */
+    /** Returns the offset of the message in {@link #bytes()}. */
     public int start() {
         return start;
     }
 
-    /** Bytes of the message, header included. */
+    /** Returns the length of the message in bytes, including the header. */
     public int length() {
         return end - start;
     }
 
-    /** The magic cookie, or what a classic client has in its place. */
+    /** Returns the magic cookie, or the bytes that a classic client sent in its place. */
     public int cookie() {
         return bytes.getInt(start + 4);
     }
@@ -159,7 +162,7 @@ public final class StunMessage {
         return bytes.getLong(start + 12);
     }
 
-    /** Where the value of the first attribute {@code wanted} begins in {@link #bytes()}, or -1. */
+    /** Returns the offset in {@link #bytes()} of the value of the first attribute of type {@code wanted}, or -1. */
     public int find(int wanted) {
         for (int i = 0; i < count; i++) {
             if (types[i] == wanted) {
@@ -178,27 +181,33 @@ public final class StunMessage {
         return bytes.getUnsignedShort(offset - 2);
     }
 
-    /** Whether it has more attributes than {@link #MAX_ATTRIBUTES}; then a signature among them may have been missed. */
+    /**
+     * Returns whether the message has more than {@link #MAX_ATTRIBUTES} attributes, in which case an integrity
+     * attribute may have been missed.
+     */
     public boolean isOverfull() {
         return overfull;
     }
 
-    /** How many attributes count. */
+    /** Returns the number of attributes, excluding ignored ones. */
     public int attributes() {
         return count;
     }
 
-    /** The type of the {@code index}-th attribute that counts. */
+    /** Returns the type of the attribute at {@code index}. */
     public int attribute(int index) {
         return types[index];
     }
 
-    /** Where the value of the {@code index}-th attribute that counts begins in {@link #bytes()}. */
+    /** Returns the offset in {@link #bytes()} of the value of the attribute at {@code index}. */
     public int offset(int index) {
         return offsets[index];
     }
 
-    /** The value of {@code wanted} as an unsigned number of {@code size} (1, 2, 4) bytes at its front; -1 if it is absent or has not {@code length} bytes. */
+    /**
+     * Returns the first {@code size} (1, 2 or 4) bytes of attribute {@code wanted} as an unsigned number, or -1 if the
+     * attribute is absent or its length is not {@code length}.
+     */
     public long number(int wanted, int size, int length) {
         int at = find(wanted);
         if (at < 0 || length(at) != length) {

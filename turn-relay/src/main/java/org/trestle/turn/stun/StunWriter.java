@@ -3,7 +3,10 @@ package org.trestle.turn.stun;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
-/** Writes one message after another into buffers of the caller: {@code begin}, attributes, {@code end}. Padding is zero. */
+/**
+ * Writes STUN messages, one at a time, into the caller's buffers: call {@code begin}, add attributes, and call
+ * {@code end}. Padding bytes are zero.
+ */
 public final class StunWriter {
     private ByteBuf bytes = io.netty.buffer.Unpooled.EMPTY_BUFFER;
     private int start;
@@ -48,7 +51,10 @@ public final class StunWriter {
         return pad(value.length);
     }
 
-    /** The value is the {@code length} bytes of {@code from} at {@code index}; its indices stay. */
+    /**
+     * Writes an attribute whose value is {@code length} bytes of {@code from} at {@code index}. The indices of
+     * {@code from} are unchanged.
+     */
     public StunWriter value(int type, ByteBuf from, int index, int length) {
         bytes.writeShort(type).writeShort(length).writeBytes(from, index, length);
         return pad(length);
@@ -58,7 +64,10 @@ public final class StunWriter {
         return value(type, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** ERROR-CODE without a reason phrase: people read the log, and a short answer amplifies less. */
+    /**
+     * Writes ERROR-CODE without a reason phrase. Operators find the reason in the log, and a short response limits
+     * amplification.
+     */
     public StunWriter error(ErrorCode code) {
         return number(AttributeType.ERROR_CODE, ((code.number() / 100) << 8) | (code.number() % 100));
     }
@@ -88,7 +97,7 @@ public final class StunWriter {
         return this;
     }
 
-    /** An address that is not masked: MAPPED-ADDRESS, ALTERNATE-SERVER. */
+    /** Writes an address without XOR encoding, as in MAPPED-ADDRESS and ALTERNATE-SERVER. */
     public StunWriter plainAddress(int type, TransportAddress address) {
         boolean ipv4 = address.isIpv4();
         bytes.writeShort(type)
@@ -103,7 +112,9 @@ public final class StunWriter {
         return this;
     }
 
-    /** PASSWORD-ALGORITHMS: what this relay offers, the better one first (RFC 8489 section 14.11). */
+    /**
+     * Writes PASSWORD-ALGORITHMS with the algorithms that this relay offers, strongest first (RFC 8489 section 14.11).
+     */
     public StunWriter passwordAlgorithms() {
         bytes.writeShort(AttributeType.PASSWORD_ALGORITHMS)
                 .writeShort(8)

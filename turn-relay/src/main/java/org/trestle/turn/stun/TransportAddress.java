@@ -6,8 +6,8 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 
 /**
- * An IP address and a port. The address is held as the two halves of its IPv6 form in network order; IPv4 is held
- * as ::ffff:a.b.c.d, so that equal means equal whatever form it came in.
+ * An IP address and a port. The address is stored as the two halves of its IPv6 form in network byte order. IPv4 is
+ * stored as ::ffff:a.b.c.d, so that equality does not depend on the form in which an address arrived.
  */
 public record TransportAddress(long high, long low, int port) {
     private static final long MAPPED = 0xffffL << 32;
@@ -60,7 +60,7 @@ public record TransportAddress(long high, long low, int port) {
         return ip(high, low);
     }
 
-    /** The address of these halves; makes objects, so not for every packet. */
+    /** Converts the two halves to an address. This allocates, so do not call it for every packet. */
     public static InetAddress ip(long high, long low) {
         byte[] bytes = new byte[isIpv4(high, low) ? 4 : 16];
         for (int i = 0; i < bytes.length; i++) {

@@ -3,8 +3,8 @@ package org.trestle.turn.stun;
 import io.netty.buffer.ByteBuf;
 
 /**
- * An address attribute as primitives, read in place: XOR-MAPPED-ADDRESS and its kin (RFC 8489 section 14.2). One
- * instance serves a loop.
+ * Parses XOR-MAPPED-ADDRESS and similar attributes (RFC 8489 section 14.2) into primitive fields without allocating.
+ * Each event loop reuses one instance.
  */
 public final class XorAddress {
     private long high;
@@ -13,9 +13,9 @@ public final class XorAddress {
     private int family;
 
     /**
-     * Reads the address whose value begins at {@code offset} of {@code message}.
+     * Parses the address whose value begins at {@code offset} of {@code message}.
      *
-     * @return whether family and length fit each other
+     * @return whether the length matches the family
      */
     public boolean read(StunMessage message, int offset) {
         ByteBuf bytes = message.bytes();
@@ -52,7 +52,7 @@ public final class XorAddress {
         return port;
     }
 
-    /** The family that the attribute says, even when an IPv6 attribute holds an IPv4 address in disguise. */
+    /** Returns the family stated in the attribute, even if an IPv6 attribute contains an IPv4-mapped address. */
     public AddressFamily family() {
         return family == 1 ? AddressFamily.IPV4 : AddressFamily.IPV6;
     }

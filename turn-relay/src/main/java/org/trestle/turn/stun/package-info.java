@@ -1,6 +1,6 @@
 /**
- * STUN on the wire (RFC 8489) with the attributes of TURN (RFC 8656, 6062, 8016): how bytes become a message and back.
- * Pure: no sockets, no clock, no configuration. May import netty's buffers and nothing of ours.
+ * The STUN wire format (RFC 8489) with the TURN attributes (RFC 8656, 6062, 8016). This package only parses and writes
+ * messages; it uses no sockets, clock or configuration. It may import netty's buffers but no other Trestle package.
  */
 @NullMarked
 package org.trestle.turn.stun;

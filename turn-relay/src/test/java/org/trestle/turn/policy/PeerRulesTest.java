@@ -245,8 +245,7 @@ final class PeerRulesTest {
         }
         assertNotNull(refusal(rules, "127.0.0.1", 25000));
         assertEquals(
-                "this machine itself, at an address without relayed ports",
-                refusal(rules, "127.0.0.3", PeerPolicy.ANY_PORT));
+                "an address of this host that has no relayed ports", refusal(rules, "127.0.0.3", PeerPolicy.ANY_PORT));
         PeerRules outside = new PeerRules(settings(List.of(), List.of(), false, OWN), () -> others);
         assertNotNull(refusal(outside, "127.0.0.2", 25000));
         assertNotNull(refusal(outside, "127.0.0.2", PeerPolicy.ANY_PORT));

@@ -113,7 +113,7 @@ final class AllocateTest {
         assertEquals(1, sim.quotas.total());
         sim.tickAfter(2);
         sim.assertEmpty();
-        assertEquals("closed alice: its lifetime is over", sim.events.get(1));
+        assertEquals("closed alice: its lifetime expired", sim.events.get(1));
     }
 
     @Test

@@ -65,8 +65,8 @@ final class TrueCausesTest {
 
     @Test
     void aRetiredKeyIsTheCauseOfWhatWasMadeWithItOnly() {
-        refused(madeWith(six), "RETIRED_KEY made with the key of epoch 6 of 7");
-        refused(madeWith(five), "RETIRED_KEY made with the key of epoch 5 of 7");
+        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
+        refused(madeWith(five), "RETIRED_KEY derived from the key of epoch 5 of 7");
         Issued good = madeWith(seven);
         assertTrue(sim.client()
                 .challenged()
@@ -74,7 +74,7 @@ final class TrueCausesTest {
                 .allocate()
                 .isSuccess());
         sim.tickAfter(3600 + 94);
-        refused(madeWith(six), "RETIRED_KEY made with the key of epoch 6 of 7");
+        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
         refused(good, "CLOCK_OFF expired 94 s ago");
         sim.tickAfter(3 * 3600);
         refused(good, "EXPIRED expired 3 h ago");
@@ -165,8 +165,8 @@ final class TrueCausesTest {
     void goodCredentialsThatAreSwitchedOffAreCalledThat() {
         Issued good = madeWith(seven);
         book = new CredentialBook(book.users(), book.keys(), Map.of(), false);
-        refused(good, "SWITCHED_OFF it would be good, but time-limited credentials are switched off");
-        refused(madeWith(six), "RETIRED_KEY made with the key of epoch 6 of 7");
+        refused(good, "SWITCHED_OFF the credential is otherwise valid, but time-limited credentials are switched off");
+        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
         assertNull(book.issue("erin", HOUR, start));
         assertTrue(sim.client().challenged().as("bench", "secret").allocate().isSuccess());
     }
@@ -174,21 +174,23 @@ final class TrueCausesTest {
     @Test
     void aKeyThatNobodyKnowsIsAWrongPasswordOfAKnownKind() {
         Issued foreign = madeWith(new SharedKey(8, "a key of somebody else", start, null));
-        String none =
-                "WRONG_PASSWORD the name is time-limited, the password follows from none of the keys that are known"
-                        + " (epochs 7, 6 retired, 5 retired)";
+        String none = "WRONG_PASSWORD the username is time-limited, but the password was not derived from any known key"
+                + " (epochs 7, 6 retired, 5 retired)";
         refused(foreign, none);
         book = book(Map.of("erin", new Revocation(2, 7)), five.retired(start), six.retired(start), seven);
         refused(foreign, none);
         sim.tickAfter(2 * 3600);
-        refused(foreign, none + "; it has expired besides");
+        refused(foreign, none + "; it also expired");
         book = book(Map.of(), five.retired(start));
-        refused(foreign, "WRONG_PASSWORD the name is time-limited");
+        refused(foreign, "WRONG_PASSWORD the username is time-limited");
     }
 
     @Test
     void staticUsers() {
         refused("bench", "guess", "WRONG_PASSWORD bench: the user is known, the password is wrong");
-        refused("bank", "guess", "UNKNOWN_USER bank: there is no such user, nor is the name of the form expiry:name");
+        refused(
+                "bank",
+                "guess",
+                "UNKNOWN_USER bank: there is no such user, and the username is not of the form expiry:name");
     }
 }
