@@ -198,7 +198,7 @@ final class FailureIT {
                 () -> "the old leader follows: " + cluster.status(leader),
                 () -> leader.state().equals("FOLLOWER"));
         cluster.awaitWhole();
-        cluster.awaitTold(leader, "stood still");
+        cluster.awaitTold(leader, "paused");
         String known = leader.list("xmpp", "user", "list"); // asks the others first whether it has missed something
         assertTrue(known.contains("frozen@trestle.test"), known);
         TestClient alice = closing.add(TestClient.login(leader, "frozen", "new", "r"));

@@ -75,7 +75,7 @@ final class PartitionIT {
                 alice.awaitBody("on this side");
                 network.cable(number, true);
                 cluster.awaitWhole();
-                cluster.awaitTold(cutOff, "heard no majority");
+                cluster.awaitTold(cutOff, "lost its quorum");
                 bob.message(alice.jid(), "after healing");
                 alice.awaitBody("after healing");
                 assertTrue(alice.open(), "the returning node takes nobody's Jid back");

@@ -86,7 +86,7 @@ final class RestartIT {
         }
         startAll();
         assertEquals(users, users());
-        cluster.awaitTold(cluster.node(1), "stopped in order");
+        cluster.awaitTold(cluster.node(1), "shut down gracefully");
         works();
         try (TestClient bob = TestClient.login(cluster.node(1), "bob", "bob's password", "r")) {
             Await.untilTrue(

@@ -419,7 +419,7 @@ final class CertificateFilesTest {
 
         @Override
         public String secret(String prompt) throws ConsoleException {
-            throw new ConsoleException("there is no terminal to ask on");
+            throw new ConsoleException("there is no terminal to prompt on");
         }
     }
 }

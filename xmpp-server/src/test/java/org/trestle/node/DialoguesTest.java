@@ -245,8 +245,7 @@ final class DialoguesTest {
         public NewFile create(String name, boolean replace) throws ConsoleException {
             Path file = directory.resolve(name);
             if (Files.exists(file) && !replace) {
-                throw new ConsoleException(
-                        name + " is there already; take another name, or type --force to replace it");
+                throw new ConsoleException(name + " already exists; choose another name, or add --force to replace it");
             }
             return new NewFile() {
                 private final ByteArrayOutputStream content = new ByteArrayOutputStream();
@@ -266,7 +265,7 @@ final class DialoguesTest {
         @Override
         public String secret(String prompt) throws ConsoleException {
             if (answers.isEmpty()) {
-                throw new ConsoleException("there is no terminal to ask on");
+                throw new ConsoleException("there is no terminal to prompt on");
             }
             shown.append(prompt).append('\n');
             return answers.remove();

@@ -196,7 +196,11 @@ final class DoctorTest {
     @Test
     void whatOnlyAnotherNodeKnows() throws Exception {
         node.elsewhere.add(new Alarm(
-                Alarm.DISK_FULL, "xmpp2", "error", "the disk of /data is full: 12 MiB are free", "make room on it"));
+                Alarm.DISK_FULL,
+                "xmpp2",
+                "error",
+                "the disk of /data is full: 12 MiB are free",
+                "free some space on it"));
         names("xmpp2: the disk of /data is full");
         node.elsewhere.set(
                 0, new Alarm(Alarm.XMPP_DISABLED, "xmpp2", "error", "XMPP is switched off on xmpp2", "type"));
@@ -290,9 +294,9 @@ final class DoctorTest {
     @Test
     void aFirewallKeepsPeopleAndCallBridgesOut() throws Exception {
         node.shut.put(5223, "no answer");
-        names("no other node gets through to port 5223 of xmpp1, xmpp2: no answer", BRIDGES);
+        names("no other node can reach port 5223 of xmpp1, xmpp2: no answer", BRIDGES);
         node.shut.put(5222, "Connection refused");
-        names("no other node gets through to port 5222 of xmpp1, xmpp2: Connection refused", LOGINS, BRIDGES);
+        names("no other node can reach port 5222 of xmpp1, xmpp2: Connection refused", LOGINS, BRIDGES);
         node.change(node.state().withEnabled(false));
         names("XMPP is switched off on this node", LOGINS, BRIDGES);
     }

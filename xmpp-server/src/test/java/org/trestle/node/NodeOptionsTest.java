@@ -114,7 +114,7 @@ final class NodeOptionsTest {
                 "trestle.cluster.election = \"40 ms\", expected at least three times trestle.cluster.heartbeat");
         refuses(
                 "trestle.tls.key = k.pem",
-                "expected trestle.tls.certificate beside it: a key and a certificate go together");
+                "expected trestle.tls.certificate as well: a key and a certificate must be set together");
         refuses(
                 "trestle.components.plain-networks = [\"10.0.0.0/64\"]",
                 "expected a list of networks, such as [\"127.0.0.0/8\", \"10.1.0.0/16\"]");
@@ -142,7 +142,7 @@ final class NodeOptionsTest {
                     "trestle.domain = " + written,
                     ", expected a domain, such as example.com; did you mean example.com?");
         }
-        refuses("trestle.domain = 192.0.2.1", "expected a domain, such as example.com: it is an address");
+        refuses("trestle.domain = 192.0.2.1", "expected a domain, such as example.com: this is an IP address");
         refuses("trestle.domain = \"exa mple.com\"", "expected a domain, such as example.com: it has the character");
         refuses("trestle.domain = stra\u00dfe.example", "type the domain in ASCII, as its registrar shows it (xn--");
     }
@@ -201,8 +201,10 @@ final class NodeOptionsTest {
         refuses("trestle.turn.public-address = \"224.0.0.1\"", "expected the address of one machine");
         refuses(
                 "trestle.turn.name = \"*.example.com\"",
-                "expected the name of this host, such as turn1.example.com, or null; this stands for many hosts");
-        refuses("trestle.turn.name = 192.0.2.7", "or null; this is an address, and certificates are for names");
+                "expected the name of this host, such as turn1.example.com, or null; this is a wildcard");
+        refuses(
+                "trestle.turn.name = 192.0.2.7",
+                "or null; this is an IP address, and certificates are issued for names");
         assertEquals(
                 directory + ": this is a directory; name a file in it",
                 assertThrows(ConfigurationException.class, () -> NodeOptions.load(directory, null))
@@ -229,7 +231,9 @@ final class NodeOptionsTest {
                 "trestle {\n\n  listen.clients = 1\n}",
                 ", line 3: there is no option trestle.listen.clients; did you mean client?");
         refuses("trestel.data = x", "there is no option trestel; did you mean trestle?");
-        refuses("trestle.log.colour = red", "there is no option trestle.log.colour; known here: format, level");
+        refuses(
+                "trestle.log.colour = red",
+                "there is no option trestle.log.colour; the options in this section are: format, level");
         refuses("trestle.listen = 5222", "trestle.listen = 5222, expected a section: trestle.listen { … }");
     }
 
@@ -279,7 +283,7 @@ final class NodeOptionsTest {
                 NodeConfig.LogLevel.DEBUG,
                 NodeOptions.load(file, null).node().log().level());
         Files.write(file, "\ntrestle.turn.users = [\"anna:Grüße\"]\n".getBytes(windows));
-        refuses(file, file + ", line 2: trestle.turn.users has a letter in another encoding, expected UTF-8: ");
+        refuses(file, file + ", line 2: trestle.turn.users contains a character in another encoding, expected UTF-8: ");
         Files.write(file, "trestle.log.level = debug\n".getBytes(StandardCharsets.UTF_16));
         refuses(file, file + ", line 1: the file is UTF-16, expected UTF-8");
         Files.write(file, "\uFEFFtrestle.log.level = debug\r\n".getBytes(StandardCharsets.UTF_8));
@@ -288,7 +292,7 @@ final class NodeOptionsTest {
                 NodeOptions.load(file, null).node().log().level());
         refuses(
                 "trestle.node.name = \u201cxmpp1\u201d",
-                "line 1: trestle.node.name has the quotes of a word processor (\u201c), expected \"");
+                "line 1: trestle.node.name is enclosed in typographic quotation marks (\u201c), expected \"");
         refuses("trestle { listen.client = 19200\n", "the file ends too early, expected a } or ] for each { and [");
         refuses("trestle.turn.users = [\"anna:x\" = secret]", "line 1: ");
     }

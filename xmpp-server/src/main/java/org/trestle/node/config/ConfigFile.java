@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a node's HOCON file over the defaults of {@code reference.conf}. */
+/** Reads a node's HOCON file, with the defaults from {@code reference.conf}. */
 public final class ConfigFile {
     private ConfigFile() {}
 
-    /** The options of a file, with defaults for all that it does not say; null is a file that says nothing. */
+    /** Returns the options of a file, with defaults for those that it does not set. Null stands for an empty file. */
     public static Options read(@Nullable Path file) throws ConfigurationException {
         Config reference = reference();
         Config given = file == null ? ConfigFactory.empty() : HoconFile.parse(file);
@@ -20,7 +20,7 @@ public final class ConfigFile {
         return new Options(given.withFallback(reference), given);
     }
 
-    /** The defaults of this class's own jar, whatever other files of that name the class path has. */
+    /** Loads the defaults from this class's own jar, ignoring other files of that name on the class path. */
     private static Config reference() {
         URL own = Objects.requireNonNull(ConfigFile.class.getResource("ConfigFile.class"));
         try {

@@ -1,6 +1,6 @@
 package org.trestle.node.config;
 
-/** A configuration that cannot be used; the message names file, line, option, and what was expected. */
+/** The configuration is invalid. The message names the file, the line, the option and the expected value. */
 public final class ConfigurationException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -5,20 +5,24 @@ import java.util.regex.Pattern;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** The domain of a server as operators write it, in the file and on the console. */
+/** Parses an XMPP domain as operators write it in the configuration file and on the console. */
 public final class DomainName {
-    /** What is around a domain in other places: a scheme, a user, a port, a path, and quotes that only look like some. */
+    /**
+     * Matches what often surrounds a pasted domain: a scheme, a user, a port, a path and typographic quotation marks.
+     */
     private static final Pattern AROUND = Pattern.compile(
             "^[\\p{Pi}\\p{Pf}\\p{Ps}<\"'\\s]*(\\w+:/*)?([^/@]*@)?|(:\\d+)?(/.*)?[\\p{Pi}\\p{Pf}\\p{Pe}>\"'\\s]*$");
 
-    /** IDNA2003 lets them through. */
+    /** Matches typographic quotation marks, which IDNA2003 accepts. */
     private static final Pattern QUOTE = Pattern.compile("[\\p{Pi}\\p{Pf}]");
 
     private DomainName() {}
 
     /**
-     * The domain in the one form that clients and certificates are compared with. Throws {@link IllegalArgumentException} with what
-     * is wrong and what to write, in words that can stand behind "is no domain, such as example.com".
+     * Returns the canonical form of the domain, which is used to compare it with stream headers and certificates.
+     *
+     * @throws IllegalArgumentException with a message that callers append to their own statement that the text is not a
+     *     domain
      */
     public static String of(String text) {
         Jid jid;
@@ -36,7 +40,7 @@ public final class DomainName {
         }
         String domain = jid.domain();
         if (isAddress(domain)) {
-            throw new IllegalArgumentException(": it is an address, for which nobody makes certificates");
+            throw new IllegalArgumentException(": this is an IP address, and certificates are issued for names");
         }
         return domain;
     }

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.trestle.auth.sheet.Letters;
 
-/** Parses a file that a person wrote, and says in which line it is not what that person thinks. */
+/** Parses a hand-written HOCON file, and reports mistakes with their line numbers. */
 final class HoconFile {
     private static final String QUOTES = "\u201c\u201d\u201e\u201f\u2018\u2019\u201a\u00ab\u00bb";
 
@@ -41,7 +41,7 @@ final class HoconFile {
         }
     }
 
-    /** The parser takes every file for UTF-8, and its complaint about another one would name neither cause nor place. */
+    /** The parser reads every file as UTF-8, and its error for UTF-16 would name neither the cause nor the line. */
     private static void refuseUtf16(Path file) throws IOException, ConfigurationException {
         byte[] bytes = Files.readAllBytes(file);
         for (byte octet : bytes) {
@@ -52,7 +52,7 @@ final class HoconFile {
         }
     }
 
-    /** Refuses letters of other encodings where they count, which is not in comments, and quotes of word processors. */
+    /** Rejects typographic quotation marks, and characters in other encodings outside comments. */
     private static void check(String name, ConfigValue value) throws ConfigurationException {
         if (value instanceof ConfigObject section) {
             for (Map.Entry<String, ConfigValue> entry : section.entrySet()) {
@@ -70,22 +70,22 @@ final class HoconFile {
             if (!Letters.isWhole(text)) {
                 throw notUtf8(name, value);
             }
-            boolean toldBetter = name.equals("trestle.domain"); // with the domain that was meant
+            boolean toldBetter = name.equals("trestle.domain"); // That error suggests the intended domain.
             if (!toldBetter
                     && QUOTES.indexOf(text.charAt(0)) >= 0
                     && QUOTES.indexOf(text.charAt(text.length() - 1)) >= 0) {
                 throw new ConfigurationException(Options.where(value.origin()) + name
-                        + " has the quotes of a word processor (" + text.charAt(0) + "), expected \"");
+                        + " is enclosed in typographic quotation marks (" + text.charAt(0) + "), expected \"");
             }
         }
     }
 
     private static ConfigurationException notUtf8(String name, ConfigValue value) {
         return new ConfigurationException(Options.where(value.origin()) + name
-                + " has a letter in another encoding, expected UTF-8: " + Letters.ADVICE);
+                + " contains a character in another encoding, expected UTF-8: " + Letters.ADVICE);
     }
 
-    /** What the parser says, but not the words that it found: they may belong to a password. */
+    /** Returns the parser's message without the tokens that it quotes, because they may be part of a password. */
     private static String words(ConfigException broken) {
         String message = String.valueOf(broken.getMessage());
         if (broken.origin() == null) {

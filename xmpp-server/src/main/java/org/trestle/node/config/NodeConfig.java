@@ -15,11 +15,11 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.net.ServerTls;
 
 /**
- * What all parts of a node go by: where it keeps its data, who it is, where it listens, and how it speaks TLS.
+ * The options that all parts of a node use: its data directory, its identity, its ports and its TLS settings.
  *
  * @param data the data directory
- * @param domain the domain of a new node, or null
- * @param console how many commands run at once
+ * @param domain the initial domain of a new node, or null
+ * @param console the maximum number of concurrent console commands
  */
 public record NodeConfig(
         Path data,
@@ -31,23 +31,23 @@ public record NodeConfig(
         int console,
         Log log) {
     /**
-     * How others see the node.
+     * The name and addresses that the node advertises.
      *
-     * @param client where clients connect
-     * @param cluster where the other nodes connect
+     * @param client the address for clients
+     * @param cluster the address for other nodes
      */
     public record Identity(String name, NodeAddress client, NodeAddress cluster) {}
 
     /**
-     * Where the node listens.
+     * The address and ports on which the node listens.
      *
-     * @param web the port of HTTPS; 0 when there is none
-     * @param shared the port that HTTPS, XMPP and TURN share; 0 when there is none
-     * @param http the port of HTTP without TLS; 0 when there is none
+     * @param web the HTTPS port, or 0 if there is none
+     * @param shared the port that HTTPS, XMPP and TURN share, or 0 if there is none
+     * @param http the plain HTTP port, or 0 if there is none
      */
     public record Listen(String address, int client, int component, int cluster, int web, int shared, int http) {}
 
-    /** PEM files; key and certificate are both there or both null. */
+    /** PEM files. The key and the certificate are either both set or both null. */
     public record Tls(
             @Nullable Path key,
             @Nullable Path certificate,
@@ -55,13 +55,13 @@ public record NodeConfig(
 
     public record Log(LogLevel level, LogFormat format) {}
 
-    /** What a line of the log is. */
+    /** The format of log lines. */
     public enum LogFormat {
         TEXT,
         JSON
     }
 
-    /** How much is logged. */
+    /** The minimum level of logged messages. */
     public enum LogLevel {
         ERROR,
         WARN,
@@ -70,7 +70,7 @@ public record NodeConfig(
         TRACE
     }
 
-    /** @param data the data directory that the command line names, or null: it wins over the file's */
+    /** @param data the data directory from the command line, which overrides the one in the file, or null */
     public static NodeConfig read(Options options, @Nullable Path data) throws ConfigurationException {
         Listen listen = new Listen(
                 options.text("trestle.listen.address"),
@@ -125,7 +125,10 @@ public record NodeConfig(
         }
     }
 
-    /** Services have no HOSTNAME, and nodes tell their answers apart by their names. */
+    /**
+     * A system service has no HOSTNAME variable, but the node needs a distinct name because responses are attributed by
+     * name.
+     */
     private static String kernelName() {
         try {
             return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0);
@@ -134,7 +137,7 @@ public record NodeConfig(
         }
     }
 
-    /** The address that others can use when the node listens on {@code listen}. */
+    /** Returns an address at which other hosts can reach a node that listens on {@code listen}. */
     private static String reachable(String listen) {
         if (!listen.equals("0.0.0.0") && !listen.equals("::")) {
             return listen;

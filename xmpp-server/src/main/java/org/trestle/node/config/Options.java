@@ -19,26 +19,29 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads single options and says what is wrong with one: file, line, name, value, expected. Each capability reads its own. */
+/**
+ * Reads individual options. An error names the file, line, option, value and expected value. Each capability reads its
+ * own options.
+ */
 public final class Options {
     private static final int MAX_LENGTH_SHOWN = 60;
 
-    /** Options whose values no message repeats. */
+    /** The values of these options never appear in messages. */
     private static final Set<String> SECRETS = Set.of("trestle.turn.users", "trestle.turn.keys");
 
-    /** Whoever knows the whole address of a webhook may use it. */
+    /** Matches the path of a URL. It is hidden because the full URL of a webhook is a credential. */
     private static final Pattern BEHIND_HOST = Pattern.compile("(://[^/\"\\s]+)/[^\"\\s]+");
 
     private final Config config;
     private final Config given;
 
-    /** @param given what the file says; {@code config} has the defaults, too */
+    /** @param given the options that the file sets; {@code config} also contains the defaults */
     Options(Config config, Config given) {
         this.config = config;
         this.given = given;
     }
 
-    /** What the file says, by name and as it is written; of secrets only that there are some, and of addresses only the host. */
+    /** Returns the options that the file sets, as written. Secrets are hidden, and URLs are cut after the host. */
     public Map<String, String> given() {
         Map<String, String> told = new TreeMap<>();
         given.entrySet()
@@ -53,7 +56,7 @@ public final class Options {
         return told;
     }
 
-    /** Refuses every name of {@code given} that {@code known} does not have. */
+    /** Rejects every option in {@code given} that does not exist in {@code known}. */
     static void refuseUnknown(ConfigObject given, ConfigObject known, String path) throws ConfigurationException {
         for (var entry : given.entrySet()) {
             String name = path.isEmpty() ? entry.getKey() : path + "." + entry.getKey();
@@ -61,7 +64,7 @@ public final class Options {
             if (expected == null) {
                 List<String> near = Words.near(entry.getKey(), known.keySet());
                 String hint = near.isEmpty()
-                        ? "known here: "
+                        ? "the options in this section are: "
                                 + String.join(
                                         ", ", known.keySet().stream().sorted().toList())
                         : "did you mean " + Words.alternatives(near) + "?";
@@ -78,9 +81,9 @@ public final class Options {
     }
 
     public String text(String name) throws ConfigurationException {
-        String text = read(name, "a text", () -> config.getString(name));
+        String text = read(name, "a string", () -> config.getString(name));
         if (text.isBlank()) {
-            throw wrong(name, value(name), "a text that is not empty");
+            throw wrong(name, value(name), "a non-empty string");
         }
         return text;
     }
@@ -89,7 +92,7 @@ public final class Options {
         return value(name).valueType() == ConfigValueType.NULL ? null : text(name);
     }
 
-    /** A file name; a relative one starts at the directory of the file that says it. */
+    /** Returns a path. A relative path is resolved against the directory of the file that sets it. */
     public Path path(String name) throws ConfigurationException {
         Path path = read(
                 name,
@@ -130,7 +133,7 @@ public final class Options {
     public Duration duration(String name, Duration least, Duration most) throws ConfigurationException {
         String expected = "a time with its unit, " + least.toMillis() + " ms to " + most.toMillis()
                 + " ms, such as 500 ms or 2 s";
-        // A number is milliseconds to the parser, also as text: in quotes, or from a variable of the environment.
+        // The parser reads a bare number as milliseconds, even if it is quoted or comes from an environment variable.
         if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
             throw wrong(name, value(name), expected);
         }
@@ -141,7 +144,7 @@ public final class Options {
         return duration;
     }
 
-    /** A number of bytes that may be 0. */
+    /** Returns a number of bytes, which may be 0. */
     public long size(String name, long most) throws ConfigurationException {
         String expected = "a size, 0 to " + most + " bytes, such as 512 KiB";
         long bytes = read(name, expected, () -> config.getBytes(name));
@@ -151,14 +154,14 @@ public final class Options {
         return bytes;
     }
 
-    /** PEM files in the section {@code prefix}; a key and a certificate go together. */
+    /** Returns the PEM files in the section {@code prefix}. A key and a certificate must be set together. */
     public NodeConfig.Tls keyAndCertificate(String prefix) throws ConfigurationException {
         NodeConfig.Tls tls = new NodeConfig.Tls(
                 pathOrNull(prefix + "key"), pathOrNull(prefix + "certificate"), pathOrNull(prefix + "bundle"));
         if ((tls.key() == null) != (tls.certificate() == null)) {
             String missing = prefix + (tls.key() == null ? "key" : "certificate");
             String present = prefix + (tls.key() == null ? "certificate" : "key");
-            throw wrong(present, missing + " beside it: a key and a certificate go together");
+            throw wrong(present, missing + " as well: a key and a certificate must be set together");
         }
         return tls;
     }
@@ -226,7 +229,7 @@ public final class Options {
         return new ConfigurationException(where(value.origin()) + name + " = " + shown + ", expected " + expected);
     }
 
-    /** "trestle.conf, line 7: ". */
+    /** Returns a prefix for messages, such as "trestle.conf, line 7: ". */
     static String where(ConfigOrigin origin) {
         String file = origin.filename();
         if (file == null && origin.url() != null) {

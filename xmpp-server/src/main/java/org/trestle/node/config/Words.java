@@ -4,13 +4,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/** What somebody may have meant who wrote a word that is not known. */
+/** Suggests corrections for a misspelled word. */
 public final class Words {
     private static final int MOST = 3;
 
     private Words() {}
 
-    /** The known words that are near to {@code word}, nearest first, three at most. */
+    /** Returns up to three known words that are similar to {@code word}, the most similar first. */
     public static List<String> near(String word, Collection<String> known) {
         int allowed = Math.max(1, word.length() / 3);
         record Match(String word, int distance) {}
@@ -23,7 +23,7 @@ public final class Words {
                 .toList();
     }
 
-    /** "a", "a or b", "a, b or c". */
+    /** Joins words as "a", "a or b", or "a, b or c". */
     public static String alternatives(List<String> words) {
         if (words.size() < 2) {
             return String.join("", words);
@@ -32,7 +32,7 @@ public final class Words {
         return String.join(", ", words.subList(0, last)) + " or " + words.get(last);
     }
 
-    /** How many letters have to be changed, added or left out to get from one word to the other. */
+    /** Returns the Levenshtein distance between two words. */
     private static int distance(String from, String to) {
         int[] row = new int[to.length() + 1];
         for (int column = 0; column <= to.length(); column++) {

@@ -14,12 +14,18 @@ import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.Purpose;
 import org.trestle.node.people.Everyone;
 
-/** Whether the nodes agree on the time: credentials and certificates are good until a moment, which each node reads by itself. */
+/**
+ * Checks that the clocks of the nodes agree, because each node decides by its own clock when credentials and
+ * certificates expire.
+ */
 public final class Clocks {
     private static final String SUBJECT = "doctor.clock";
     private static final Duration MOST = Duration.ofSeconds(5);
 
-    /** Credentials that are made for a probe are good for a minute more. */
+    /**
+     * A larger offset makes the credentials of a relay probe fail, since they are valid for only one minute longer than
+     * this.
+     */
     private static final Duration REFUSED = Duration.ofMinutes(4);
 
     private final String self;
@@ -34,7 +40,7 @@ public final class Clocks {
         everyone.answer(SUBJECT, () -> List.of(List.of(clock.get().toString())));
     }
 
-    /** By node those that are off. */
+    /** Returns a finding for each node whose clock is off. */
     public CompletionStage<Map<String, Finding>> look() {
         Instant asked = clock.get();
         return everyone.ask(SUBJECT).thenApply(answers -> {
@@ -42,7 +48,7 @@ public final class Clocks {
             Map<String, Duration> ahead = new LinkedHashMap<>();
             answers.rows().forEach((node, rows) -> {
                 Instant there = Instant.parse(rows.get(0).get(0));
-                // It was read there at some moment between the question and the last answer.
+                // The remote clock was read at some time between the request and the last response.
                 if (there.isBefore(asked.minus(MOST))) {
                     ahead.put(node, Duration.between(asked, there));
                 } else if (there.isAfter(answered.plus(MOST))) {
@@ -58,10 +64,10 @@ public final class Clocks {
         boolean isOwn = others > 1 && ahead.size() == others && (behind == 0 || behind == others);
         if (isOwn) {
             Duration off = ahead.values().iterator().next().negated();
-            return Map.of(self, finding("this node", off, "those of all others"));
+            return Map.of(self, finding("this node", off, "the clocks of all other nodes"));
         }
         Map<String, Finding> found = new LinkedHashMap<>();
-        ahead.forEach((node, off) -> found.put(node, finding(node, off, "that of this node")));
+        ahead.forEach((node, off) -> found.put(node, finding(node, off, "the clock of this node")));
         return found;
     }
 
@@ -70,8 +76,9 @@ public final class Clocks {
                 Layer.MACHINE,
                 Set.of(),
                 "the clock of " + node + " is " + Ages.words(off.abs()) + (off.isNegative() ? " behind " : " ahead of ")
-                        + others + ": credentials for relays end at the wrong time there",
-                "let all nodes take their time from the same servers (\"timedatectl\" shows whether they do)",
+                        + others + ": TURN credentials expire at the wrong time there",
+                "synchronize all nodes with the same time servers (\"timedatectl\" shows whether a "
+                        + "clock is synchronized)",
                 off.abs().compareTo(REFUSED) < 0 ? Set.of() : Set.of(Purpose.MEDIA));
     }
 }

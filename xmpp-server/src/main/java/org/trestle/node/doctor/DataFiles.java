@@ -19,8 +19,8 @@ import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.Purpose;
 
 /**
- * Whether the user of a data directory can read and write all that is in it: somebody may have copied a file back as root. Who
- * asks may be another user than the node's, so owners and permissions tell, too. Only looks.
+ * Checks that the owner of a data directory can read and write everything in it; a file may have been restored as root.
+ * The check may run as a different user than the node, so it examines owners and permissions. It changes nothing.
  */
 public final class DataFiles {
     private final Path data;
@@ -32,7 +32,10 @@ public final class DataFiles {
         this.owner = owner;
     }
 
-    /** The owner of this directory when nobody else but root may look into it, and somebody else asks; or null. */
+    /**
+     * Returns the owner of the directory if the current user may not read it although its permissions are correct, and
+     * null otherwise.
+     */
     public static @Nullable String hiddenBy(Path data) throws IOException {
         return hiddenBy(data, Files.isReadable(data) && Files.isExecutable(data));
     }
@@ -91,7 +94,7 @@ public final class DataFiles {
         boolean isOpen = attributes.owner().equals(owner)
                 ? allowed.containsAll(Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE))
                 : allowed.containsAll(Set.of(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE));
-        // Nothing is closed to root, whose own node may have been given read-only files.
+        // Root can access everything, and a node that runs as root may have been given read-only files on purpose.
         if (!isOpen && !owner.getName().equals("root")) {
             closed.add(file);
         }

@@ -21,7 +21,10 @@ import org.trestle.node.console.Finding;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp doctor}: lets all parts look at once, and waits for them only as long as people like to. */
+/**
+ * The command {@code xmpp doctor}. It runs the checks of all capabilities in parallel, with a timeout that suits
+ * interactive use.
+ */
 public final class Doctor implements Capability {
     private static final Logger log = LoggerFactory.getLogger(Doctor.class);
     private static final Duration PATIENCE = Duration.ofMillis(4500);
@@ -31,10 +34,10 @@ public final class Doctor implements Capability {
     private final List<Capability> parts;
     private final ThreadPoolExecutor threads;
 
-    /** @param parts those that are asked */
+    /** @param parts the capabilities to check */
     public Doctor(List<Capability> parts) {
         this.parts = List.copyOf(parts);
-        // Two may ask at once: the queue takes all parts for both.
+        // The queue holds the checks of two concurrent commands.
         ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
         threads = new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, waiting, task -> {
             Thread made = new Thread(task, "doctor");
@@ -54,12 +57,12 @@ public final class Doctor implements Capability {
         return List.of(Verb.look(
                 "xmpp doctor",
                 "",
-                "says whether people, call bridges and media get through, and else why, and what to do",
+                "checks that users, call bridges and media can connect, and names causes and remedies",
                 Verdict.TOLD,
                 request -> look()));
     }
 
-    /** Blocks for some seconds at most. */
+    /** Runs the checks. Blocks for at most a few seconds. */
     Verdict look() throws ConsoleException {
         long end = System.nanoTime() + PATIENCE.toNanos();
         Map<String, Future<List<Finding>>> asked = new LinkedHashMap<>();
@@ -67,7 +70,8 @@ public final class Doctor implements Capability {
             parts.forEach(part -> asked.put(part.name(), threads.submit(part::findings)));
         } catch (RejectedExecutionException busy) {
             asked.values().forEach(looking -> looking.cancel(true));
-            throw new ConsoleException(Obstacle.BUSY, "others ask the same just now; try again in some seconds", busy);
+            throw new ConsoleException(
+                    Obstacle.BUSY, "other doctor commands are running; try again in a few seconds", busy);
         }
         List<Finding> findings = new ArrayList<>();
         List<String> unknown = new ArrayList<>();
@@ -76,9 +80,9 @@ public final class Doctor implements Capability {
                 findings.addAll(looking.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
             } catch (TimeoutException late) {
                 looking.cancel(true);
-                unknown.add(name + ": no answer in time");
+                unknown.add(name + ": the check timed out");
             } catch (ExecutionException failed) {
-                log.warn("{} could not say how it is", name, failed);
+                log.warn("the check of {} failed", name, failed);
                 unknown.add(name + ": " + Failures.words(Failures.cause(failed)));
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();

@@ -9,7 +9,7 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.Finding;
 import org.trestle.node.shell.ConsoleException;
 
-/** What all else stands on: disk, file descriptors, and the time. */
+/** Checks the host: disk space, file descriptors and the clock. */
 public final class Ground implements Capability {
     private static final Duration PATIENCE = Duration.ofSeconds(4);
 

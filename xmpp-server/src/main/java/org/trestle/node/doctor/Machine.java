@@ -14,21 +14,21 @@ import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.Purpose;
 
 /**
- * What a process needs of its machine.
+ * The host resources that a node depends on.
  *
- * @param free bytes of the disk with the data directory that may still be written; -1 when that is not known
- * @param open file descriptors in use; -1 when that is not known
- * @param most file descriptors that there may be
+ * @param free the usable bytes on the disk of the data directory, or -1 if unknown
+ * @param open the file descriptors in use, or -1 if unknown
+ * @param most the file descriptor limit
  */
 public record Machine(Path data, long free, long open, long most) {
-    /** With less than that a node stops, so that it does not damage its log. */
+    /** With less free space than this, a node stops to protect its log. */
     private static final long FULL = 64L << 20;
 
     private static final long NEARLY = 512L << 20;
     private static final int ENOUGH = 90;
     private static final int PERCENT = 100;
 
-    /** This process and its disk, now. */
+    /** Reads the current values for this process and its disk. */
     public static Machine now(Path data) {
         boolean known =
                 ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.UnixOperatingSystemMXBean;
@@ -40,13 +40,13 @@ public record Machine(Path data, long free, long open, long most) {
         long open;
         try {
             open = unix.getOpenFileDescriptorCount();
-        } catch (InternalError noneLeft) { // they are counted in a directory, which takes one to open
+        } catch (InternalError noneLeft) { // Counting descriptors opens a directory, which itself needs a descriptor.
             open = most;
         }
         return new Machine(data, free(data), open, most);
     }
 
-    /** The disk alone: who asks is another process than the node. */
+    /** Reads only the disk space, for callers that run in a different process than the node. */
     public static Machine disk(Path data) {
         return new Machine(data, free(data), -1, -1);
     }
@@ -67,7 +67,7 @@ public record Machine(Path data, long free, long open, long most) {
         return Stream.of(disk(), descriptors()).filter(Objects::nonNull).toList();
     }
 
-    /** Null when there is room enough. */
+    /** Returns null if there is enough disk space. */
     public @Nullable Finding disk() {
         if (free < 0 || free >= NEARLY) {
             return null;
@@ -78,10 +78,10 @@ public record Machine(Path data, long free, long open, long most) {
                 full ? EnumSet.allOf(Purpose.class) : EnumSet.noneOf(Purpose.class),
                 "the disk of " + data + " is " + (full ? "full" : "nearly full") + ": " + (free >> 20)
                         + " MiB are free, and a node stops below " + (FULL >> 20),
-                "make room on it: \"df -h " + data + "\" names the disk");
+                "free some space on it: \"df -h " + data + "\" names the disk");
     }
 
-    /** Null when there are enough. */
+    /** Returns null if enough file descriptors are left. */
     public @Nullable Finding descriptors() {
         if (open < 0 || open * PERCENT <= most * ENOUGH) {
             return null;
@@ -90,8 +90,8 @@ public record Machine(Path data, long free, long open, long most) {
                 Layer.MACHINE,
                 EnumSet.allOf(Purpose.class),
                 "this node has " + open + " of " + most
-                        + " file descriptors in use, and takes no new connections without more",
-                "allow it more (\"ulimit -n 65536\" before the start, or LimitNOFILE=65536 in its systemd unit), and"
-                        + " restart it");
+                        + " file descriptors in use, and cannot accept connections when they run out",
+                "raise the limit (\"ulimit -n 65536\" before the start, or LimitNOFILE=65536 in the "
+                        + "systemd unit) and restart the node");
     }
 }

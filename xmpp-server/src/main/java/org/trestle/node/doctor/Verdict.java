@@ -15,10 +15,11 @@ import org.trestle.node.console.Schema;
 import org.trestle.turn.journal.Printable;
 
 /**
- * What the server does and does not, and why.
+ * The result of the doctor: which services work, and why the others do not.
  *
- * @param findings the cause first: what stops something before what does not, and what is below before what stands on it
- * @param unknown parts that could not say in time how they are
+ * @param findings ordered with the root cause first: outages before warnings, and lower layers before the layers that
+ *     depend on them
+ * @param unknown the checks that failed or timed out
  */
 public record Verdict(List<Finding> findings, List<String> unknown) {
     private static final Comparator<Finding> CAUSE_FIRST = Comparator.comparing(
@@ -27,7 +28,7 @@ public record Verdict(List<Finding> findings, List<String> unknown) {
             .thenComparing(finding ->
                     finding.stops().stream().min(Comparator.naturalOrder()).orElse(Purpose.MEDIA));
 
-    /** @param because null when it works */
+    /** @param because null if the service works */
     private record Answer(Purpose purpose, @Nullable Finding because) {}
 
     private static final Fields<Answer> ANSWER = Fields.<Answer>of()
@@ -57,7 +58,7 @@ public record Verdict(List<Finding> findings, List<String> unknown) {
         unknown = List.copyOf(unknown);
     }
 
-    /** Why credentials are refused stops what they are for. */
+    /** Promotes a finding that may explain refused credentials to a cause of that outage. */
     private static Finding explaining(Finding finding, Set<Purpose> refused) {
         Set<Purpose> explained =
                 finding.mayStop().stream().filter(refused::contains).collect(Collectors.toSet());
@@ -86,7 +87,7 @@ public record Verdict(List<Finding> findings, List<String> unknown) {
             return findings.get(0).words();
         }
         String all = Stream.of(Purpose.values()).map(Purpose::words).collect(Collectors.joining(", "));
-        return unknown.isEmpty() ? all : "nothing wrong was found, but not everything could be looked at";
+        return unknown.isEmpty() ? all : "no problem was found, but some checks could not be completed";
     }
 
     private String text() {
@@ -117,7 +118,7 @@ public record Verdict(List<Finding> findings, List<String> unknown) {
             cure(text, finding);
         });
         unknown.forEach(
-                part -> text.append("not known: ").append(Printable.of(part)).append('\n'));
+                part -> text.append("not checked: ").append(Printable.of(part)).append('\n'));
         return text.toString();
     }
 

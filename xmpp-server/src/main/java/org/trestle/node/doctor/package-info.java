@@ -1,6 +1,6 @@
 /**
- * Answers whether the server does what it is there for, and if not, why: asks all parts of the node for what they find, and puts
- * the cause before what follows from it. Imports the console, and {@code people} to ask other nodes.
+ * Diagnoses whether the server works. It collects the findings of all parts of the node, and lists causes before their
+ * consequences.
  */
 @NullMarked
 package org.trestle.node.doctor;

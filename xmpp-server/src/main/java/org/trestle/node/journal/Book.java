@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.NodeId;
 
-/** What is known, each once; the oldest is forgotten when there is more of a kind than is kept. Any thread. */
+/**
+ * The journal entries that this node knows, without duplicates. The oldest entries of a kind are evicted when that kind
+ * exceeds its limit. Thread-safe.
+ */
 final class Book {
-    /** Of terms, and of times in which nodes served; an election every minute fills it in a working day. */
+    /** The limit for leader terms and for node epochs. With one election per minute it is reached in a working day. */
     static final int MOST = 500;
 
     static final int MOST_MOVES = 2000;
@@ -18,7 +21,7 @@ final class Book {
 
     private final Map<String, Entry> entries = new HashMap<>();
 
-    /** Whether that was news. */
+    /** Adds or merges an entry, and returns whether anything changed. */
     boolean add(Entry entry) {
         synchronized (entries) {
             Entry before = entries.get(entry.key());
@@ -49,7 +52,7 @@ final class Book {
         old.forEach(entry -> entries.remove(entry.key()));
     }
 
-    /** Whether this node has served before, as the member that it is now. */
+    /** Returns whether the node has served before under its present node ID. */
     boolean knows(NodeId node) {
         return all().stream()
                 .anyMatch(entry -> entry instanceof Run run && run.node().equals(node.value()));
@@ -61,7 +64,7 @@ final class Book {
         }
     }
 
-    /** The oldest first. */
+    /** Returns all entries, the oldest first. */
     List<Entry> all() {
         synchronized (entries) {
             return entries.values().stream()
@@ -74,7 +77,7 @@ final class Book {
         return all().stream().map(Entry::row).toList();
     }
 
-    /** Whether there was news in it. */
+    /** Adds encoded entries, and returns whether anything changed. */
     boolean add(List<List<String>> rows) {
         return rows.stream()
                         .flatMap(row -> Stream.ofNullable(Entry.of(row)))

@@ -5,21 +5,24 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Something that happened. Several nodes see the same, each a little differently, and it becomes one. */
+/**
+ * An event in the cluster. Several nodes observe the same event, each with different details, and their entries are
+ * merged.
+ */
 sealed interface Entry permits Term, Run, Move {
-    /** The same on all nodes. */
+    /** Identifies the event. The key is the same on all nodes. */
     String key();
 
-    /** When it was first seen. */
+    /** Returns the time at which the event was first observed. */
     Instant at();
 
-    /** What is known when {@code other}, of the same key, is known, too. */
+    /** Merges this entry with {@code other}, which has the same key. */
     Entry and(Entry other);
 
-    /** The first text is the kind. */
+    /** Encodes the entry. The first element is its kind. */
     List<String> row();
 
-    /** Null when this version does not know the kind. */
+    /** Decodes an entry, or returns null if this version does not know its kind. */
     static @Nullable Entry of(List<String> row) {
         return switch (row.get(0)) {
             case Term.KIND -> Term.of(row);

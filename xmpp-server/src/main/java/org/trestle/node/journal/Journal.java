@@ -23,15 +23,18 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.people.Everyone;
 import org.trestle.node.people.TextRows;
 
-/** This node's part of the journal, in a file, and that of the others when it is asked for. Any thread. */
+/**
+ * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
+ * Thread-safe.
+ */
 public final class Journal implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Journal.class);
     private static final String SUBJECT = "journal";
 
-    /** Much happens at once when something happens, and is written together. */
+    /** Events come in bursts, so writes are delayed by this long and batched. */
     private static final Duration GATHER = Duration.ofSeconds(1);
 
-    /** How exactly a node knows after a power failure when it was. */
+    /** The interval of the liveness mark, which is the precision with which a node can date its own power failure. */
     private static final Duration MARK = Duration.ofSeconds(10);
 
     private final Path file;
@@ -46,15 +49,15 @@ public final class Journal implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * What all nodes know.
+     * The merged entries of all nodes.
      *
-     * @param silent the names of those that did not answer
+     * @param silent the names of the nodes that did not respond
      */
     record Told(List<Entry> entries, List<String> silent) {}
 
     /**
-     * @param names what operators call a node
-     * @param files where files are written, one task at a time
+     * @param names maps a node ID to the name that operators know
+     * @param files runs file operations, one at a time
      */
     public Journal(Path data, Cluster cluster, Function<NodeId, String> names, Timers timers, Executor files) {
         this.file = data.resolve("journal");
@@ -72,13 +75,14 @@ public final class Journal implements AutoCloseable {
 
     void begin() {
         subscriptions.add(cluster.onServing(now -> {
-            // Who joins a cluster takes part in its story; who is left alone, or leaves, keeps what it knows.
+            // A node that joins a cluster adopts that cluster's journal. A node that leaves or is left alone keeps its
+            // own.
             if (now && !book.knows(cluster.self()) && cluster.status().peers().size() > 1) {
                 book.clear();
             }
             recorder.serving(now);
             if (now) {
-                ask(); // what happened while this node was away
+                ask(); // Fetch the events that this node missed.
             }
         }));
         mark();
@@ -98,7 +102,7 @@ public final class Journal implements AutoCloseable {
                 }
             }
         } catch (IOException | RuntimeException unreadable) {
-            log.warn("the journal in {} cannot be read, and begins anew: {}", file, unreadable.toString());
+            log.warn("cannot read the journal in {}; starting an empty one: {}", file, unreadable.toString());
         }
     }
 
@@ -125,11 +129,11 @@ public final class Journal implements AutoCloseable {
         try {
             Durable.write(file, TextRows.encode(book.rows()));
         } catch (IOException unwritable) {
-            log.warn("the journal was not written to {}: {}", file, unwritable.toString());
+            log.warn("cannot write the journal to {}: {}", file, unwritable.toString());
         }
     }
 
-    /** The time of the file says until when this node was alive. */
+    /** Updates the modification time of the file, which records until when this node was alive. */
     private void mark() {
         if (closed) {
             return;
@@ -140,7 +144,7 @@ public final class Journal implements AutoCloseable {
                     Files.setLastModifiedTime(file, FileTime.from(timers.now()));
                 }
             } catch (IOException unwritable) {
-                log.debug("the time of the journal was not set", unwritable);
+                log.debug("cannot update the modification time of the journal", unwritable);
             }
         });
         timers.after(MARK, this::mark);
@@ -150,12 +154,12 @@ public final class Journal implements AutoCloseable {
         return timers.now();
     }
 
-    /** Whether there is a leader, as far as this node knows. */
+    /** Returns whether this node knows of a leader. */
     boolean leads() {
         return cluster.status().leader() != null;
     }
 
-    /** What all nodes know; this one keeps it, too, so that it outlives them. */
+    /** Collects the entries of all nodes. This node also stores them, so that they survive the loss of the others. */
     CompletionStage<Told> ask() {
         return everyone.ask(SUBJECT).thenApply(answers -> {
             for (List<List<String>> rows : answers.rows().values()) {
@@ -167,7 +171,7 @@ public final class Journal implements AutoCloseable {
         });
     }
 
-    /** Blocks until all is on disk. */
+    /** Blocks until the journal is on disk. */
     @Override
     public void close() {
         subscriptions.forEach(Subscription::close);

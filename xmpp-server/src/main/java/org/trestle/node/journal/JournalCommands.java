@@ -12,9 +12,9 @@ import org.trestle.node.console.TimeWord;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
+/** The commands {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
 public final class JournalCommands implements Capability {
-    /** Longer than a node is waited for. */
+    /** Longer than the timeout for the response of a single node. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static final int USUAL = 10;
@@ -37,13 +37,13 @@ public final class JournalCommands implements Capability {
                 Verb.look(
                         "xmpp cluster journal",
                         "[--since TIME] [--limit COUNT]",
-                        "shows who led when and why it ended, lost nodes, and call bridges that moved",
+                        "shows the history of leaders, lost nodes and call bridge failovers",
                         JournalReport.STORY,
                         this::story),
                 Verb.look(
                         "xmpp cluster elections",
                         "",
-                        "shows when the cluster got another leader, the latest first",
+                        "shows the leader elections, the latest first",
                         JournalReport.ELECTIONS,
                         request -> elections()));
     }
@@ -65,7 +65,7 @@ public final class JournalCommands implements Capability {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
-            throw new ConsoleException("\"" + text + "\" is no number; --limit takes 1 to " + Book.MOST, notANumber);
+            throw new ConsoleException("\"" + text + "\" is not a number; --limit takes 1 to " + Book.MOST, notANumber);
         }
         throw new ConsoleException("--limit takes 1 to " + Book.MOST + ", not " + text);
     }

@@ -13,7 +13,7 @@ import org.trestle.node.journal.Timeline.Chapter;
 import org.trestle.node.journal.Timeline.Event;
 import org.trestle.turn.journal.Printable;
 
-/** How the journal is told. */
+/** Formats the journal as text and JSON. */
 final class JournalReport {
     private static final Fields<Event> EVENT = Fields.<Event>of()
             .with("at", Schema.TEXT, Event::at)
@@ -39,10 +39,10 @@ final class JournalReport {
             .with("events", Schema.list(EVENT), Chapter::events);
 
     /**
-     * The timeline.
+     * The history of the cluster.
      *
      * @param leads whether there is a leader now
-     * @param silent the nodes that did not answer
+     * @param silent the nodes that did not respond
      */
     record Story(List<Chapter> chapters, boolean leads, List<String> silent) {}
 
@@ -60,7 +60,7 @@ final class JournalReport {
             .optional("silentMillis", Schema.NUMBER, term -> millis(silence(term)));
 
     static final Fields<List<Term>> ELECTIONS =
-            Fields.lines("elections", ELECTION, JournalReport::line, "no leader was elected yet");
+            Fields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
 
     private JournalReport() {}
 
@@ -90,7 +90,7 @@ final class JournalReport {
     private static String text(Story story) {
         StringBuilder text = new StringBuilder();
         if (!story.leads()) {
-            text.append("nobody leads now, as far as this node knows\n");
+            text.append("this node knows of no current leader\n");
         }
         for (Chapter chapter : story.chapters()) {
             boolean leads = story.leads() && chapter.equals(story.chapters().get(0)) && chapter.to() == null;
@@ -103,10 +103,10 @@ final class JournalReport {
                             .append('\n'));
         }
         if (story.chapters().isEmpty()) {
-            text.append("no leader led in that time, as far as is known\n");
+            text.append("no leader is recorded for that period\n");
         }
         if (!story.silent().isEmpty()) {
-            text.append("What only these nodes know is missing, for they do not answer: ")
+            text.append("Events known only to these nodes are missing, because they did not respond: ")
                     .append(story.silent().stream().map(Printable::of).collect(Collectors.joining(", ")))
                     .append('\n');
         }
@@ -114,7 +114,7 @@ final class JournalReport {
     }
 
     private static String leads(Chapter chapter) {
-        return "term " + chapter.term().term() + "  " + chapter.term().name() + " leads since "
+        return "term " + chapter.term().term() + "  " + chapter.term().name() + " has led since "
                 + second(chapter.term().at());
     }
 
@@ -125,7 +125,7 @@ final class JournalReport {
                 + second(chapter.term().at())
                 + (to == null ? "" : " to " + second(to))
                 + (chapter.why() == null ? "" : "; it " + chapter.why().words())
-                + (gap == null ? "" : "; then nobody led for " + brief(gap));
+                + (gap == null ? "" : "; there was no leader for " + brief(gap));
     }
 
     private static String brief(Duration time) {
@@ -139,8 +139,9 @@ final class JournalReport {
                 event.about() + " "
                         + (event.why() == null ? "was lost" : event.why().words());
             case "node-back" -> event.about() + " is back" + (away == null ? "" : " after " + brief(away));
-            case "node-new" -> event.about() + " serves";
-            case "bridge-lost" -> event.about() + " lost its connection to " + event.from() + ", and has none since";
+            case "node-new" -> event.about() + " started serving";
+            case "bridge-lost" ->
+                event.about() + " lost its connection to " + event.from() + " and has not reconnected";
             default ->
                 event.about()
                         + (String.valueOf(event.from()).equals(event.to())

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call bridge that gets its stanzas on another node, or on none.
+ * A call bridge's active connection moved to another node, or was lost.
  *
- * @param change the numbers of its connections before and after, which are the same on all nodes
- * @param to null when it had no connection left
- * @param away for how long it had none
+ * @param change the log indexes of its connections before and after, which are the same on all nodes
+ * @param to the new node, or null if no connection was left
+ * @param away how long the call bridge had no connection
  */
 record Move(
         String jid,
@@ -31,7 +31,7 @@ record Move(
         return other.at().isBefore(at) ? other : this;
     }
 
-    /** Whether this tells what became of it after {@code lost}. */
+    /** Returns whether this entry is the reconnection that followed {@code lost}. */
     boolean follows(Move lost) {
         return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);
     }

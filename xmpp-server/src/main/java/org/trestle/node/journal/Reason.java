@@ -6,17 +6,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Election;
 import org.trestle.cluster.api.Ending;
 
-/** Why a leader led no longer, or a node served no longer. The names are told to programs, and are in files: they never change. */
+/** Why a leader's term or a node's epoch ended. The names appear in JSON and in journal files, so they never change. */
 enum Reason {
-    DISK_FULL("stopped, for its disk was full", Ending.DISK_FULL),
-    STOPPED("stopped in order", Ending.STOPPED),
+    DISK_FULL("stopped because its disk was full", Ending.DISK_FULL),
+    STOPPED("shut down gracefully", Ending.STOPPED),
     REMOVED("left the cluster, or was removed", Ending.REMOVED),
-    STOOD_STILL("stood still (its machine was frozen, or much too busy)", Ending.STOOD_STILL),
-    CUT_OFF("heard no majority (it was cut off, or the others were down)", Ending.CUT_OFF),
-    KILLED("was killed (its process ended without a word)", Ending.KILLED),
-    SILENT("was not heard any more", Ending.SILENT),
-    HANDED_OVER("handed leadership over", null),
-    LATE("was not heard in time, though it went on (it was busy, or the network was)", null);
+    STOOD_STILL("paused (its host was frozen or overloaded)", Ending.STOOD_STILL),
+    CUT_OFF("lost its quorum (it was partitioned, or the other nodes were down)", Ending.CUT_OFF),
+    KILLED("was killed (its process ended without a shutdown)", Ending.KILLED),
+    SILENT("stopped responding", Ending.SILENT),
+    HANDED_OVER("transferred leadership", null),
+    LATE("kept running but did not respond in time (the node or the network was overloaded)", null);
 
     private final String words;
     private final @Nullable Ending ending;
@@ -26,7 +26,7 @@ enum Reason {
         this.ending = ending;
     }
 
-    /** For programs. */
+    /** Returns the identifier for JSON and journal files. */
     String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -38,7 +38,7 @@ enum Reason {
         };
     }
 
-    /** What follows the node's name. */
+    /** Returns the phrase that follows the node's name in a message. */
     String words() {
         return words;
     }
@@ -50,7 +50,7 @@ enum Reason {
                 .orElse(SILENT);
     }
 
-    /** Null for what this version does not know, and for nothing. */
+    /** Returns null for an empty identifier and for one that this version does not know. */
     static @Nullable Reason read(String word) {
         return Stream.of(values())
                 .filter(reason -> reason.word().equals(word))
@@ -58,7 +58,7 @@ enum Reason {
                 .orElse(null);
     }
 
-    /** What a later version may have found out is only known to be an ending here. */
+    /** A reason that only a later version knows is read as {@link Ending#SILENT}. */
     static Ending ending(String word) {
         return Stream.of(values())
                 .filter(reason -> reason.word().equals(word))

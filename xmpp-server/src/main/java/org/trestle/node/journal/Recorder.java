@@ -17,8 +17,8 @@ import org.trestle.cluster.api.Witness;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Notes what this node sees. After a start, and after it was cut off, a node is told much that happened long ago: only while it
- * serves is it there when things happen.
+ * Records the events that this node observes. After a start or a partition, a node replays many old events. It records
+ * events only while it serves, because only then does it observe them as they happen.
  */
 final class Recorder implements Witness, Directory.Listener {
     private final Cluster cluster;
@@ -30,10 +30,10 @@ final class Recorder implements Witness, Directory.Listener {
     private volatile boolean begun;
 
     /**
-     * Where a call bridge gets its stanzas, or got them last.
+     * The node that has, or last had, a call bridge's active connection.
      *
-     * @param gone when it lost its last connection, or null
-     * @param lost whether its node was lost then
+     * @param gone when the call bridge lost its last connection, or null
+     * @param lost whether that happened because its node was lost
      */
     private record Place(
             Attachment connection, String node, @Nullable Instant gone, boolean lost) {}
@@ -63,14 +63,14 @@ final class Recorder implements Witness, Directory.Listener {
     public void began(NodeId node, String name, long epoch) {
         Run run = new Run(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            own = run; // it serves as soon as it has read this; what it reads before was long ago
+            own = run; // The node starts serving once it has applied this entry; earlier entries are history.
         }
         if (begun && cluster.serving()) {
             book.accept(run);
         }
     }
 
-    /** What this node has been told up to now was so before. */
+    /** Starts recording. The notifications up to now described the initial state. */
     void begin() {
         begun = true;
     }
@@ -82,7 +82,7 @@ final class Recorder implements Witness, Directory.Listener {
         }
     }
 
-    /** This node stops in order. */
+    /** Records that this node is shutting down gracefully. */
     void stopping() {
         Run run = own;
         if (run != null && cluster.serving()) {

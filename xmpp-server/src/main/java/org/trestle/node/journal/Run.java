@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Ending;
 
 /**
- * A time in which a node served.
+ * A period during which a node served.
  *
- * @param node its id
- * @param epoch the number of that time, on all nodes alike
- * @param from null when nobody who is left saw it begin
- * @param to null while it goes on
- * @param why null while it goes on
+ * @param node the node's ID
+ * @param epoch the number of the epoch, which is the same on all nodes
+ * @param from null if no remaining node observed its start
+ * @param to null while the epoch continues
+ * @param why null while the epoch continues
  */
 record Run(
         String node,
@@ -25,7 +25,10 @@ record Run(
         @Nullable Ending why) implements Entry {
     static final String KIND = "run";
 
-    /** What two nodes say of one ending is not further apart; what is, is another matter, such as the removal of a dead node. */
+    /**
+     * Two reports of the same ending are at most this far apart. A later report is a different event, such as the
+     * removal of a dead node.
+     */
     private static final Duration SAME = Duration.ofMinutes(1);
 
     @Override
@@ -59,7 +62,7 @@ record Run(
         if (why != other.why) {
             return why.compareTo(other.why) < 0 ? this : other;
         }
-        return to.isAfter(other.to) ? this : other; // whoever heard it last
+        return to.isAfter(other.to) ? this : other; // Prefer the node that heard from it last.
     }
 
     @Override

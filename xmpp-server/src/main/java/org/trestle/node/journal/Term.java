@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who led, from when.
+ * The start of a leader's term.
  *
- * @param leader the id of the node
- * @param before the name of who had led
- * @param gap for how long nobody had led
- * @param parting why the one before leads no longer, as it says itself; null when it has said nothing
+ * @param leader the leader's node ID
+ * @param before the name of the previous leader
+ * @param gap how long there was no leader
+ * @param parting why the previous leader stepped down, if it reported a reason
  */
 record Term(
         long term,
@@ -24,12 +24,15 @@ record Term(
         implements Entry {
     static final String KIND = "term";
 
-    /** Who saw it later than that was cut off, or stood still, and knows no gap but its own. */
+    /**
+     * A node that observed the election later than this was partitioned or paused, so the gap that it reports is only
+     * its own outage.
+     */
     private static final Duration LATE = Duration.ofSeconds(1);
 
     @Override
     public String key() {
-        return KIND + " " + term + " " + leader; // a node that begins a cluster counts from one again
+        return KIND + " " + term + " " + leader; // A node that starts a new cluster counts terms from one again.
     }
 
     @Override
@@ -48,7 +51,10 @@ record Term(
                 parting == null ? other.parting : parting);
     }
 
-    /** Of those who saw it at once the longest gap counts, for whoever gave leadership away knows it from its first moment. */
+    /**
+     * Returns whether {@code other} has the more accurate gap. Among prompt observers the longest gap wins, because the
+     * leader that stepped down observed the gap from its first moment.
+     */
     private boolean better(Term other) {
         if (gap == null || other.gap == null) {
             return gap == null;

@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Puts what was noted in order: each term with why it ended, and with what else happened in it. */
+/** Arranges journal entries by term, each with the reason why it ended and the other events during it. */
 final class Timeline {
-    /** A leader's end and that of its term are the same when they are no further apart; clocks differ, too. */
+    /**
+     * The end of a leader's epoch and the end of its term count as one event if they are at most this far apart, which
+     * also allows for clock differences.
+     */
     private static final Duration SAME = Duration.ofSeconds(5);
 
     private final List<Term> terms;
@@ -20,11 +23,11 @@ final class Timeline {
     private final List<Move> moves;
 
     /**
-     * A term as it is told.
+     * One term with its events.
      *
-     * @param to when its leader was last known to lead; null while it leads
-     * @param why null while it leads, and when nobody knows
-     * @param gap for how long nobody led then; null while it leads, and when nobody knows
+     * @param to when its leader was last known to lead; null for the current term
+     * @param why null for the current term, or if the reason is unknown
+     * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
      */
     record Chapter(
             Term term,
@@ -34,13 +37,13 @@ final class Timeline {
             List<Event> events) {}
 
     /**
-     * What else happened.
+     * An event other than an election.
      *
      * @param what {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost}
-     * @param about the name of a node, or the Jid of a call bridge
-     * @param from the node on which a call bridge had been
-     * @param to the node on which it is now
-     * @param away for how long it, or the node, was away
+     * @param about the name of a node, or the JID of a call bridge
+     * @param from the node to which a call bridge was connected
+     * @param to the node to which it is connected now
+     * @param away how long the call bridge or the node was absent
      */
     record Event(
             Instant at,
@@ -51,7 +54,7 @@ final class Timeline {
             @Nullable String to,
             @Nullable Duration away) {}
 
-    /** @param entries the oldest first */
+    /** @param entries ordered from oldest to newest */
     Timeline(List<Entry> entries) {
         terms = of(Term.class, entries).toList();
         runs = whole(
@@ -60,8 +63,8 @@ final class Timeline {
     }
 
     /**
-     * A node that was away for a moment, and was not given up, has another epoch and goes on: that is one time in which it served. {@code
-     * all}: by their epochs.
+     * Merges consecutive epochs of a node that was briefly unreachable but never declared lost into one period of
+     * service. {@code all} is ordered by epoch.
      */
     private static List<Run> whole(List<Run> all) {
         Map<String, Run> last = new HashMap<>();
@@ -86,7 +89,7 @@ final class Timeline {
         return entries.stream().filter(kind::isInstance).map(kind::cast);
     }
 
-    /** The latest first; {@code since}: what had ended before is left out. */
+    /** Returns the terms, the latest first, without those that ended before {@code since}. */
     List<Chapter> chapters(Instant since, int most) {
         List<Event> events = events();
         List<Chapter> chapters = new ArrayList<>();
@@ -123,7 +126,7 @@ final class Timeline {
         Reason why = run != null && run.why() != null
                 ? Reason.of(run.why())
                 : next.parting() != null ? next.parting() : next.gap() == null ? null : Reason.LATE;
-        // That the leader's node was lost is told with the term.
+        // The loss of the leader's node is reported with the term, not as a separate event.
         String name = term.name();
         Instant lost = run == null ? null : run.to();
         return new Chapter(
@@ -137,7 +140,9 @@ final class Timeline {
                         .toList());
     }
 
-    /** The time of the leader's node that ended with its term; {@code any}: nobody was there to see when that was. */
+    /**
+     * Returns the leader's epoch that ended with its term. {@code any} means that no node observed when the term ended.
+     */
     private @Nullable Run last(Term term, Instant end, boolean any) {
         Run last = null;
         for (Run run : runs) {
@@ -153,7 +158,7 @@ final class Timeline {
         return last;
     }
 
-    /** The oldest first. */
+    /** Returns the events, the oldest first. */
     private List<Event> events() {
         List<Event> events = new ArrayList<>();
         for (Run run : runs) {

@@ -1,10 +1,11 @@
 /**
- * What has happened to the cluster, kept by each node and told by all together: terms and why they ended, nodes that went and
- * came back, call bridges that moved.
+ * The history of the cluster: leader terms and why they ended, nodes that were lost or returned, and call bridges that
+ * failed over.
  *
- * <p>Each node keeps what it saw in a small file, and the files are put together when somebody asks. The replicated tables would
- * not do: just when something has to be noted there may be no majority that could write it, and each note would cost all nodes
- * an entry of the log. What counts is seen by all nodes anyway, so the death of any one takes nothing along but its own last words.
+ * <p>Each node keeps its own observations in a small file, and the files are merged on request. The replicated tables
+ * are unsuitable, because there may be no quorum exactly when an event must be recorded, and each record would cost
+ * every node a log entry. All nodes observe the important events anyway, so the loss of one node loses only its own
+ * last records.
  */
 @NullMarked
 package org.trestle.node.journal;

@@ -23,14 +23,14 @@ import org.trestle.net.HostNames;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * Goes to a node as a call bridge does, up to the handshake (XEP-0114), and leaves again: whoever shakes hands would take the place
- * of the bridge that is connected. Blocks for two seconds at most.
+ * Connects to a node as a call bridge does, and disconnects before the XEP-0114 handshake, because a completed
+ * handshake would displace the connected call bridge. Blocks for at most two seconds.
  */
 final class BridgeKnock {
     private static final int PATIENCE_MILLIS = 900;
     private static final int LONGEST_HEADER = 4096;
 
-    /** What a stream error says for people (RFC 6120, section 4.9.2). */
+    /** Matches the descriptive text of a stream error (RFC 6120, section 4.9.2). */
     private static final Pattern REASON = Pattern.compile("<text[^>]*>([^<]+)</text>");
 
     private final String jid;
@@ -43,11 +43,11 @@ final class BridgeKnock {
     }
 
     /**
-     * The steps up to the first that fails.
+     * Returns the steps up to the first one that fails.
      *
-     * @param jid of the call bridge, such as {@code cb1.example.com}
-     * @param domain that it belongs to
-     * @param host as the record names it
+     * @param jid the JID of the call bridge, such as {@code cb1.example.com}
+     * @param domain the domain that the call bridge belongs to
+     * @param host the target of the SRV record
      */
     static List<Step> at(String jid, String domain, String host, InetAddress address, int port) {
         BridgeKnock knock = new BridgeKnock(jid, domain);
@@ -57,12 +57,12 @@ final class BridgeKnock {
             try {
                 plain.connect(new InetSocketAddress(address, port), PATIENCE_MILLIS);
             } catch (IOException refused) {
-                return List.of(Step.failed("tcp", place + " takes no connection: " + refused.getMessage()));
+                return List.of(Step.failed("tcp", place + " does not accept connections: " + refused.getMessage()));
             }
-            knock.steps.add(Step.done("tcp", place + " takes connections"));
+            knock.steps.add(Step.done("tcp", place + " accepts connections"));
             knock.speak(plain, host, port, place);
         } catch (IOException broken) {
-            knock.steps.add(Step.failed("stream", place + " broke the connection: " + broken.getMessage()));
+            knock.steps.add(Step.failed("stream", place + " closed the connection: " + broken.getMessage()));
         }
         return knock.steps;
     }
@@ -72,17 +72,18 @@ final class BridgeKnock {
             try {
                 socket.startHandshake();
             } catch (IOException refused) {
-                steps.add(Step.failed("tls", place + " speaks no TLS: " + refused.getMessage()));
+                steps.add(Step.failed("tls", place + " failed the TLS handshake: " + refused.getMessage()));
                 return;
             }
             X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
-            steps.add(Step.done("tls", place + " speaks " + socket.getSession().getProtocol()));
+            steps.add(Step.done(
+                    "tls", place + " negotiated " + socket.getSession().getProtocol()));
             steps.add(names(shown, host, place));
             steps.add(greet(socket, place));
         }
     }
 
-    /** Call bridges want the domain and the host in the certificate. */
+    /** Call bridges expect both the domain and the host name in the certificate. */
     private Step names(X509Certificate shown, String host, String place) {
         List<String> missing = new ArrayList<>();
         for (String name : List.of(domain, host)) {
@@ -98,7 +99,7 @@ final class BridgeKnock {
                             + String.join(" and ", missing));
         }
         if (end.isBefore(Instant.now())) {
-            return Step.failed(Step.CERTIFICATE, "the certificate of " + place + " has ended (" + end + ")");
+            return Step.failed(Step.CERTIFICATE, "the certificate of " + place + " has expired (" + end + ")");
         }
         return Step.done(Step.CERTIFICATE, "its certificate is for " + domain + " and " + host + ", until " + end);
     }
@@ -122,26 +123,26 @@ final class BridgeKnock {
         out.write("</stream:stream>".getBytes(StandardCharsets.UTF_8));
         out.flush();
         if (answer.indexOf("jabber:component:accept") < 0) {
-            return Step.failed("stream", place + " is no port for call bridges");
+            return Step.failed("stream", place + " is not a port for call bridges");
         }
         if (answer.indexOf("<stream:error") < 0) {
-            return Step.done("stream", place + " greets " + jid);
+            return Step.done("stream", place + " opens a stream for " + jid);
         }
         Matcher why = REASON.matcher(answer);
         return Step.failed(
                 "stream",
-                place + " turns " + jid + " away"
-                        + (why.find() ? ": " + why.group(1) : ", for it does not serve " + domain));
+                place + " refuses " + jid
+                        + (why.find() ? ": " + why.group(1) : " because it does not serve " + domain));
     }
 
-    /** Takes any certificate, to look at it: nothing that is secret is said on this connection. */
+    /** Accepts any certificate in order to inspect it. No secret is sent over this connection. */
     private static SSLContext looking() throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[] {new Looking()}, new SecureRandom());
             return context;
         } catch (GeneralSecurityException impossible) {
-            throw new IOException("this Java speaks no TLS", impossible);
+            throw new IOException("this Java runtime does not support TLS", impossible);
         }
     }
 

@@ -25,7 +25,9 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.turn.journal.Printable;
 import org.trestle.turn.journal.RefusalBook;
 
-/** Does on every node what a call bridge does to connect, without taking its place. Any thread. */
+/**
+ * Performs, from every node, the steps by which a call bridge connects, without displacing the real one. Thread-safe.
+ */
 public final class BridgeProbe {
     private static final String SERVICE = "_xmpp-component._tcp.";
     private static final String SUBJECT = "probe.callbridge";
@@ -36,16 +38,16 @@ public final class BridgeProbe {
     private final Knock knock;
     private final LongSupplier nanos;
 
-    /** Goes to one place as the call bridge, and tells the steps; see {@link BridgeKnock#at}. */
+    /** Probes one address as the call bridge and returns the steps; see {@link BridgeKnock#at}. */
     @FunctionalInterface
     interface Knock {
         List<Step> at(String jid, String domain, String host, InetAddress address, int port);
     }
 
     /**
-     * What it works with.
+     * The dependencies of the probe.
      *
-     * @param threads for what blocks
+     * @param threads runs blocking work
      */
     public record Parts(
             Cluster cluster,
@@ -96,7 +98,7 @@ public final class BridgeProbe {
                 });
     }
 
-    /** Certificates of nodes that lack a name by which call bridges come. */
+    /** Returns a failed step for each node certificate that lacks a name that call bridges use. */
     CompletionStage<List<Step>> misnamed() {
         String domain = with.settings().domain();
         List<CallBridge> known = with.callBridges().list();
@@ -111,7 +113,7 @@ public final class BridgeProbe {
                         .toList());
     }
 
-    /** Whether one is connected, to any node. */
+    /** Returns whether any call bridge is connected to any node. */
     boolean isAnyConnected() {
         String domain = with.settings().domain();
         return with.callBridges().list().stream()
@@ -141,7 +143,10 @@ public final class BridgeProbe {
         return all;
     }
 
-    /** By their fingerprints people see whether all nodes have the same; a bridge that was refused lately has another one. */
+    /**
+     * Shows the fingerprint of the secret, so that operators can compare the nodes. A call bridge that was recently
+     * refused probably has a different secret.
+     */
     private Step secret(String jid, CallBridge bridge) {
         String known = "this node knows the secret " + bridge.fingerprint();
         boolean isConnected = !with.cluster().directory().attachments(jid).isEmpty();
@@ -171,10 +176,10 @@ public final class BridgeProbe {
                 .tables()
                 .barrier()
                 .handle((done, lost) -> lost == null)
-                .toCompletableFuture() // of our own: others may wait for the same barrier
+                .toCompletableFuture() // Time out a private copy, because other callers may wait for the same barrier.
                 .completeOnTimeout(false, LEADER_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(there -> there
-                        ? Step.done("leader", "to the leader and back in " + millis(asked) + " ms")
+                        ? Step.done("leader", "the round trip to the leader took " + millis(asked) + " ms")
                         : Step.failed("leader", "no leader answers this node; \"xmpp cluster status\" says why"));
     }
 

@@ -10,9 +10,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Connects to many places at once, and leaves again without a word. Blocks for a second and a half at most. */
+/**
+ * Opens TCP connections to many addresses in parallel, and closes them without sending data. Blocks for at most 1.5
+ * seconds.
+ */
 final class DoorKnock {
-    /** Longer than it takes until a packet that was lost is sent again. */
+    /** Longer than the time after which TCP retransmits a lost SYN. */
     private static final Duration PATIENCE = Duration.ofMillis(1500);
 
     private final Map<InetSocketAddress, String> shut = new HashMap<>();
@@ -20,7 +23,7 @@ final class DoorKnock {
 
     private DoorKnock() {}
 
-    /** What is in the way to each of these places; those that take connections are left out. */
+    /** Returns the error for each address that does not accept a connection. */
     static Map<InetSocketAddress, String> at(Set<InetSocketAddress> places) {
         DoorKnock knock = new DoorKnock();
         try (Selector selector = Selector.open()) {
@@ -40,7 +43,7 @@ final class DoorKnock {
             }
             return Map.copyOf(knock.shut);
         } catch (IOException noMoreFiles) {
-            return Map.of(); // which is a finding of its own
+            return Map.of(); // The doctor reports a lack of file descriptors separately.
         }
     }
 

@@ -27,26 +27,28 @@ import org.trestle.node.people.Everyone;
 import org.trestle.node.people.Everyone.Answers;
 
 /**
- * Whether others get through to the ports for people and call bridges. No node sees the firewall before it, so each tries the
- * ports of the others. Any thread.
+ * Checks that the client and component ports are reachable. A node cannot see the firewall in front of it, so each node
+ * probes the ports of the others. Thread-safe.
  */
 public final class Doors {
     private static final String SUBJECT = "probe.doors";
 
-    /** In place of a purpose: nodes of a version that does not try this port pass over its rows. */
+    /**
+     * Marks the shared port in place of a purpose. Nodes of a version that does not probe this port ignore its rows.
+     */
     private static final String SHARED = "shared";
 
     private final Parts with;
     private final Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> knock;
 
     /**
-     * What it works with.
+     * The dependencies of the probe.
      *
-     * @param componentPort of this node: those of the others are taken to be the same
-     * @param sharedPort likewise; 0 when there is none
-     * @param open whether XMPP runs here
-     * @param bridgesConnected whether there are call bridges, and all are connected
-     * @param threads for what blocks
+     * @param componentPort this node's component port; the other nodes are assumed to use the same
+     * @param sharedPort likewise for the shared port; 0 if there is none
+     * @param open whether XMPP is running on this node
+     * @param bridgesConnected whether call bridges are configured and all of them are connected
+     * @param threads runs blocking work
      */
     public record Parts(
             Cluster cluster,
@@ -58,7 +60,7 @@ public final class Doors {
             BooleanSupplier bridgesConnected,
             Executor threads) {}
 
-    /** A port of a node; the purpose is in its word for programs. */
+    /** A port of a node. The purpose is given by its JSON identifier. */
     private record Door(String node, String purpose, String port) {}
 
     public Doors(Parts with) {
@@ -72,7 +74,10 @@ public final class Doors {
         with.everyone().answer(SUBJECT, question -> CompletableFuture.supplyAsync(this::seen, with.threads()));
     }
 
-    /** Its own doors while they are open, and those of the others, each with what is in the way; nothing when nothing is. */
+    /**
+     * Returns this node's ports while they are open, and the ports of the other nodes with the connection error, which
+     * is empty on success.
+     */
     private List<List<String>> seen() {
         Map<Door, Set<InetSocketAddress>> doors = new LinkedHashMap<>();
         for (Peer peer : with.cluster().status().peers()) {
@@ -107,7 +112,7 @@ public final class Doors {
                         .collect(Collectors.toCollection(LinkedHashSet::new)));
     }
 
-    /** Behind a NAT the others may reach a node only where the cluster does. */
+    /** Behind NAT, other nodes may reach a node only at its cluster address. */
     private Set<InetAddress> addresses(Peer peer) {
         return Stream.of(peer.client().host(), peer.cluster().host())
                 .distinct()
@@ -115,7 +120,7 @@ public final class Doors {
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /** None for a name that leads nowhere: "dns check" says so. */
+    /** Returns no addresses for a name that does not resolve; "dns check" reports that. */
     private List<InetAddress> at(String host) {
         try {
             return List.of(with.resolver().addresses(host));
@@ -163,9 +168,10 @@ public final class Doors {
     }
 
     /**
-     * Who asks a node wants to know of that node; people and call bridges find another one.
+     * Reports an outage only if the queried node itself is unreachable, because clients and call bridges fail over to
+     * other nodes.
      *
-     * @param shared the nodes whose shared port serves this purpose, and is reached
+     * @param shared the nodes whose shared port serves this purpose and is reachable
      */
     private Finding finding(Purpose purpose, List<Door> shut, String obstacle, Set<String> shared) {
         List<String> nodes = shut.stream().map(Door::node).toList();
@@ -180,12 +186,12 @@ public final class Doors {
         return new Finding(
                 Layer.NETWORK,
                 isHere && !isOpenToSome ? Set.of(purpose) : Set.of(),
-                "no other node gets through to port " + port + " of " + String.join(", ", nodes) + ": " + obstacle
-                        + (isOpenToSome ? "; the call bridges are connected all the same" : "")
-                        + (otherWay.isEmpty() ? "" : "; people come in by the shared port of " + otherWay),
-                "let TCP to port " + port + " through to " + String.join(", ", nodes) + ", from "
+                "no other node can reach port " + port + " of " + String.join(", ", nodes) + ": " + obstacle
+                        + (isOpenToSome ? "; the call bridges are connected nevertheless" : "")
+                        + (otherWay.isEmpty() ? "" : "; users can connect through the shared port of " + otherWay),
+                "allow TCP to port " + port + " of " + String.join(", ", nodes) + " in the firewall, from "
                         + (purpose == Purpose.LOGINS
                                 ? "everybody"
-                                : "call bridges and from the other nodes, which try it"));
+                                : "call bridges and from the other nodes, which probe it"));
     }
 }

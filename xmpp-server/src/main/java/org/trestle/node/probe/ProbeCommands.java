@@ -21,7 +21,7 @@ import org.trestle.node.people.Everyone.Answers;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 
-/** {@code probe callbridge}. */
+/** The command {@code probe callbridge}. */
 public final class ProbeCommands implements Capability {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -29,7 +29,7 @@ public final class ProbeCommands implements Capability {
     private final BridgeProbe probe;
     private final Doors doors;
 
-    /** One node's steps. */
+    /** The steps of the probe from one node. */
     private record Way(String node, List<Step> steps) {}
 
     private record Ways(List<Way> ways, List<String> silent) {
@@ -70,12 +70,12 @@ public final class ProbeCommands implements Capability {
         return List.of(Verb.look(
                 "probe callbridge",
                 "<name>",
-                "does what a call bridge does to connect, from every node; one that is connected stays so",
+                "tests from every node the steps by which a call bridge connects, without disconnecting it",
                 WAYS,
                 this::callBridge));
     }
 
-    /** Some call bridges look away: where one is connected, a missing name stops nobody. */
+    /** Some call bridges do not verify names, so a missing name is not an outage while a call bridge is connected. */
     @Override
     public List<Finding> findings() throws ConsoleException {
         CompletionStage<List<Step>> misnamed = probe.misnamed();
@@ -102,10 +102,13 @@ public final class ProbeCommands implements Capability {
         return new Ways(ways, answers.silent());
     }
 
-    /** What keeps the call bridge away, and what to do: a name that is missing in a certificate comes last, for some look away. */
+    /**
+     * Returns the cause of the failure and its remedy. A name that is missing from a certificate is considered last,
+     * because some call bridges do not verify names.
+     */
     private static String verdict(Ways ways) {
         if (ways.areOpen()) {
-            return "SUCCESS: the way is open from "
+            return "SUCCESS: the call bridge can connect, as tested from "
                     + String.join(", ", ways.ways().stream().map(Way::node).toList()) + "\n";
         }
         return ways.ways().stream()

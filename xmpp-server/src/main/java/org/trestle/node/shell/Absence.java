@@ -6,9 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Why no node answers in a data directory, as far as this user may know, and what to type. */
+/**
+ * Explains why no node answers in a data directory, as far as the current user can find out, and suggests a command.
+ */
 final class Absence {
-    /** All sockets of the machine with their names; everybody may read it. */
+    /** Lists all Unix sockets of the host with their paths. Every user may read it. */
     private static final Path SOCKETS = Path.of("/proc/net/unix");
 
     private Absence() {}
@@ -19,7 +21,7 @@ final class Absence {
             String owner = Files.getOwner(closed == null ? socket : closed).getName();
             return foreign(program, directory, owner, listens(socket));
         }
-        String reason = " (nobody answers on its admin.sock: it stopped or was killed)";
+        String reason = " (nothing answers on its admin.sock: it stopped or was killed)";
         if (!Files.isDirectory(directory)) {
             reason = " (there is no such directory)";
         } else if (!Files.exists(socket)) {
@@ -30,7 +32,7 @@ final class Absence {
                 .concat(reason)
                 .concat(": start it with \"")
                 .concat(NodeStart.of(directory))
-                .concat("\", or name another with --node DIR");
+                .concat("\", or select another node with --node DIR");
     }
 
     static String foreign(String program, Path directory, String owner, boolean runs) {
@@ -39,13 +41,13 @@ final class Absence {
             again = again.concat("--node ").concat(directory.toString()).concat(" ");
         }
         String truth = runs
-                ? "the node in ".concat(directory.toString()).concat(" runs, and answers only ")
-                : "whether a node runs in ".concat(directory.toString()).concat(" is known only to ");
+                ? "the node in ".concat(directory.toString()).concat(" is running, but accepts commands only from ")
+                : "whether a node runs in ".concat(directory.toString()).concat(" can be checked only by ");
         String who = owner.equals("root") ? owner : owner.concat(" and root");
         return truth.concat(who).concat("; type: ").concat(again).concat("…");
     }
 
-    /** The first directory on the way that this user may not enter, or null. */
+    /** Returns the first directory in the path that the current user may not enter, or null. */
     private static @Nullable Path closed(Path directory) {
         Path way = directory.getRoot();
         for (Path name : directory) {

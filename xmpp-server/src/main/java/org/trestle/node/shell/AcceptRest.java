@@ -8,14 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the console does when it cannot take a command, mostly because the process has no file descriptor left: whoever waits
- * is still there at the next attempt, which would fail at once as well. So it rests, longer each time, and says it once.
+ * Backs off when the console cannot accept a connection, usually because the process has no file descriptor left. The
+ * connection is still pending, so an immediate retry would fail too. The delay grows with each failure, and only the
+ * first failure is logged.
  */
 final class AcceptRest {
-    /** The first rest; each further one is twice as long. */
+    /** The first delay. Each further delay is twice as long. */
     static final Duration SHORTEST = Duration.ofMillis(50);
 
-    /** No rest is longer, so that commands are back soon after descriptors are. */
+    /** The longest delay, which lets commands work again soon after descriptors become available. */
     static final Duration LONGEST = Duration.ofSeconds(2);
 
     private static final Logger log = LoggerFactory.getLogger(AcceptRest.class);
@@ -24,22 +25,22 @@ final class AcceptRest {
     private Duration next = SHORTEST;
     private boolean failing;
 
-    /** A command was taken. */
+    /** Records that a connection was accepted. */
     void taken() {
         if (failing) {
             failing = false;
             next = SHORTEST;
-            log.info("console commands are taken again");
+            log.info("the console is accepting commands again");
         }
     }
 
-    /** Says what is wrong, once; tells for how long to rest. */
+    /** Logs the first of consecutive failures, and returns how long to wait. */
     Duration failed(IOException cause) {
         if (!failing) {
             failing = true;
             log.warn(
-                    "no console command can be taken: {}; it waits. If these are too many open files, raise the limit of the"
-                            + " process (LimitNOFILE, ulimit -n)",
+                    "the console cannot accept commands: {}; retrying. If the cause is too many open "
+                            + "files, raise the limit of the process (LimitNOFILE, ulimit -n)",
                     cause.getMessage());
         }
         Duration rest = next;
@@ -48,11 +49,11 @@ final class AcceptRest {
         return rest;
     }
 
-    /** Waits for that long, or until {@link #close}. */
+    /** Waits for the given time, or until {@link #close} is called. */
     void rest(Duration time) {
         try {
             boolean over = closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
-            log.trace("rested, closed={}", over);
+            log.trace("backoff ended, closed={}", over);
         } catch (InterruptedException ending) {
             Thread.currentThread().interrupt();
         }

@@ -2,10 +2,10 @@ package org.trestle.node.shell;
 
 import java.io.IOException;
 
-/** What runs the commands. */
+/** Executes console commands. */
 @FunctionalInterface
 public interface Console {
 
-    /** Runs one command on a thread of the console, which may block, and returns its exit code: 0 done, 1 not. */
+    /** Runs one command on a console thread, which may block. Returns the exit status: 0 for success, 1 for failure. */
     int run(Invocation invocation, Terminal terminal) throws IOException;
 }

@@ -19,29 +19,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The programs xmpp, turn, pki, user and dns: finds the node's socket, sends what was typed, shows what comes back. Asks for
- * secrets for the node. No lambdas and no string templates here: they would cost a third of the time of a command.
+ * The client behind the programs xmpp, turn, pki, user and dns. It finds the node's socket, sends the command line,
+ * prints the response, and prompts for secrets on behalf of the node.
+ *
+ * <p>This class avoids lambdas and string concatenation with {@code +}, because linking them would add a third to the
+ * run time of a command.
  */
 public final class ConsoleClient {
     static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
     static final String SOCKET = "admin.sock";
     private static final int LONGEST_SOCKET_NAME = 107;
     private static final String USAGE = """
-            trestle run [--config FILE] [--node DIR]   runs a node until it is told to stop
-            trestle prepare                            makes nodes start faster: once, after installing
-            trestle turn --config FILE                 runs a TURN relay alone, without a node
-            trestle doctor [--config FILE]             says what is wrong, also when no node runs
-            trestle manual PAGE                        a manual page: trestle, xmpp or trestle.conf
-            trestle completion                         what bash and zsh need to complete these command lines
+            trestle run [--config FILE] [--node DIR]   runs a node in the foreground
+            trestle prepare                            makes nodes start faster; run it once after installing
+            trestle turn --config FILE                 runs a standalone TURN relay
+            trestle doctor [--config FILE]             diagnoses problems, even when no node is running
+            trestle manual PAGE                        prints a manual page: trestle, xmpp or trestle.conf
+            trestle completion                         prints the completion script for bash and zsh
             xmpp [--node DIR] COMMAND                  users, call bridges, domains, and the cluster (xmpp cluster ...)
             turn [--node DIR] COMMAND                  the TURN relay
             pki  [--node DIR] COMMAND                  keys and certificates
-            dns  [--node DIR] COMMAND                  the resolver
-            user [--node DIR] COMMAND                  accounts without XMPP, for pages, programs and SSH
-            probe [--node DIR] COMMAND                 does what others do to get here, step by step
-            backup [--node DIR] COMMAND                the whole cluster in one file, and back
-            support [--node DIR] COMMAND               what all nodes know of themselves, for whoever helps
-            syslog [--node DIR] COMMAND                the log of the node, and where it is sent
+            dns  [--node DIR] COMMAND                  DNS records and the resolver
+            user [--node DIR] COMMAND                  operator accounts for the web console, the API and SSH
+            probe [--node DIR] COMMAND                 tests connections to this node step by step
+            backup [--node DIR] COMMAND                backs up and restores the cluster
+            support [--node DIR] COMMAND               collects diagnostics from all nodes
+            syslog [--node DIR] COMMAND                the node's log and its syslog servers
             trestle [--node DIR] COMMAND               any of these commands, and those that begin with "node"
             DIR is the node's data directory; default: $TRESTLE_NODE, then /var/lib/trestle
             Every program takes --version and help; the commands are:
@@ -52,7 +55,7 @@ public final class ConsoleClient {
     private final String program;
     private @Nullable OwnNewFile writing;
 
-    /** The programs and what each is for, a line each. */
+    /** Returns one line for each program, with its purpose. */
     public static String usage() {
         return USAGE;
     }
@@ -61,22 +64,22 @@ public final class ConsoleClient {
         this.program = program;
     }
 
-    /** {@code arguments}: the program's name, then what was typed after it. */
+    /** The first argument is the name of the program; the others are its command line. */
     public static void main(String[] arguments) throws IOException {
         String program = arguments.length == 0 ? "trestle" : arguments[0];
         ConsoleClient client = new ConsoleClient(program);
         List<String> typed = Typed.words(arguments);
         int exit = client.run(typed.subList(Math.min(1, typed.size()), typed.size()));
-        // halt, not exit: nothing is left to be done, and the time of a shutdown is saved.
+        // Nothing is left to clean up, so halt instead of exit saves the time of a JVM shutdown.
         Runtime.getRuntime().halt(exit);
     }
 
-    /** Types a command as one of the programs would; the exit code. */
+    /** Runs a command as the named program would, and returns its exit status. */
     public static int type(String program, List<String> words) throws IOException {
         return new ConsoleClient(program).run(new ArrayList<>(words));
     }
 
-    /** Whether a node runs in this data directory, whoever may speak to it. */
+    /** Returns whether a node runs in the data directory, even if the current user may not connect to it. */
     public static boolean isRunning(Path data) {
         return Absence.listens(data.resolve(SOCKET));
     }
@@ -87,11 +90,11 @@ public final class ConsoleClient {
         for (int i = 0; i < typed.size(); i++) {
             String word = typed.get(i);
             if (!Typed.isWhole(word)) {
-                return fail("word "
+                return fail("argument "
                         .concat(Integer.toString(i + 1))
                         .concat(" after ")
                         .concat(program)
-                        .concat(" is not written in UTF-8; set the terminal or the script to UTF-8"));
+                        .concat(" is not valid UTF-8; set the terminal or the script to UTF-8"));
             }
             if (word.equals("--")) {
                 break;
@@ -101,7 +104,7 @@ public final class ConsoleClient {
                 typed.remove(i--);
             } else if (word.equals("--node")) {
                 if (i + 1 == typed.size()) {
-                    return fail("--node wants the data directory of a node after it");
+                    return fail("--node must be followed by the data directory of a node");
                 }
                 directory = typed.get(i + 1);
                 typed.remove(i + 1);
@@ -123,7 +126,7 @@ public final class ConsoleClient {
     private int run(Path directory, List<String> typed) throws IOException {
         Path socket = directory.resolve(SOCKET);
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_NAME) {
-            return fail("the name of the data directory is too long for a socket: ".concat(directory.toString()));
+            return fail("the path of the data directory is too long for a Unix socket: ".concat(directory.toString()));
         }
         if (!Pulse.isFelt(directory)) {
             return unanswered(typed, Pulse.words(directory).concat(": ").concat(Pulse.cure(directory)));
@@ -138,11 +141,11 @@ public final class ConsoleClient {
         } catch (IOException gone) {
             return fail("the node in "
                     .concat(directory.toString())
-                    .concat(" ended the conversation: it stopped, or it was killed. Its log says why."));
+                    .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
         }
     }
 
-    /** The same words as a node takes for it. */
+    /** Recognizes the same requests for help as a node does. */
     private boolean asksForHelp(List<String> typed) {
         if (typed.isEmpty()) {
             return program.equals("trestle");
@@ -157,7 +160,7 @@ public final class ConsoleClient {
         return word.equals("manual") || word.equals("completion");
     }
 
-    /** Help can be had without a node: every command of this version. */
+    /** Handles a command that no node answered. Help works without a node and lists every command of this version. */
     private int unanswered(List<String> typed, String why) throws IOException {
         return asksForHelp(typed) ? whole("show", typed, why) : fail(why);
     }
@@ -172,7 +175,10 @@ public final class ConsoleClient {
         }
     }
 
-    /** All jars beside the one that this program was started from: naming them at the start makes every command slower. */
+    /**
+     * Returns a loader for all jars beside this program's jar. Putting them on the class path would slow down every
+     * command.
+     */
     private static ClassLoader whole() throws IOException {
         Path own = Path.of(System.getProperty("java.class.path"));
         if (!Files.isRegularFile(own)) {
@@ -248,7 +254,8 @@ public final class ConsoleClient {
             } else if (type == ConsoleFrames.FINISH && writing != null) {
                 answer = utf8(writing.finish());
             } else {
-                throw new Refusal("this program is older than the node: use the one that came with it");
+                throw new Refusal(
+                        "this program is older than the node; use the program that was installed with the node");
             }
         } catch (Refusal refusal) {
             ConsoleFrames.send(channel, ConsoleFrames.REFUSAL, String.valueOf(refusal.getMessage()));
@@ -257,16 +264,17 @@ public final class ConsoleClient {
         ConsoleFrames.send(channel, ConsoleFrames.ANSWER, answer);
     }
 
-    @SuppressWarnings("SystemConsoleNull") // with -Djdk.console=java.base, which the programs say, it still is null
+    @SuppressWarnings(
+            "SystemConsoleNull") // The launcher sets -Djdk.console=java.base, so the console can still be null.
     static byte[] ask(String prompt) throws Refusal {
-        // Read once, when there is first a console: in which encoding it takes letters. Each Java version has its own
-        // name for it.
+        // The console reads its encoding once, when it is first created. The name of the property depends on the Java
+        // version.
         System.setProperty("sun.stdout.encoding", "UTF-8");
         System.setProperty("stdout.encoding", "UTF-8");
         System.setProperty("stdin.encoding", "UTF-8");
         java.io.Console console = System.console();
         if (console == null) {
-            throw new Refusal("there is no terminal to ask on");
+            throw new Refusal("there is no terminal to prompt on");
         }
         char[] line = console.readPassword("%s", prompt);
         if (line == null) {
@@ -274,7 +282,7 @@ public final class ConsoleClient {
         }
         String text = new String(line);
         if (!Typed.isWhole(text)) {
-            throw new Refusal("what was typed is not UTF-8; set the terminal to UTF-8");
+            throw new Refusal("the input is not valid UTF-8; set the terminal to UTF-8");
         }
         return utf8(text);
     }

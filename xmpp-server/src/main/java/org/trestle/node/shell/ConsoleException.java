@@ -3,11 +3,14 @@ package org.trestle.node.shell;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.Obstacle;
 
-/** A command that could not be done; the message tells the operator what happened, why, and what to type next. */
+/** A command failed. The message tells the operator what failed, why, and what to type next. */
 public final class ConsoleException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** Null is {@link Obstacle#INVALID}: the programs of the console have one jar, and that class is in another. */
+    /**
+     * Null stands for {@link Obstacle#INVALID}, because that class is not in the only jar that the console programs
+     * load.
+     */
     private final @Nullable Obstacle obstacle;
 
     public ConsoleException(String message) {

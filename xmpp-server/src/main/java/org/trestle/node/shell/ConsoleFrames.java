@@ -11,35 +11,38 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The frames of the console's socket: one byte that says what it is, four bytes of length, then the content. The client
- * sends {@link #COMMAND} and then answers what the node asks; the node ends with {@link #EXIT}. Used by both sides, and so
- * written without anything that makes a short program start slowly.
+ * The frames on the console socket: a type byte, a four-byte length, and the content. The client sends {@link #COMMAND}
+ * and then answers the node's requests until the node sends {@link #EXIT}. Both sides use this class, so it avoids
+ * everything that slows down the start of a short program.
  */
 final class ConsoleFrames {
-    /** The most bytes of one frame, and so of one file. */
+    /** The maximum size of a frame in bytes, which also limits the size of a file. */
     static final int LIMIT = 16 << 20;
 
-    /** Node to client: text to show; the exit code, one byte. */
+    /** From node to client: standard output, standard error, and the exit status in one byte. */
     static final byte OUT = 'o';
 
     static final byte ERR = 'e';
     static final byte EXIT = 'x';
 
-    /** Node to client: a file to read (its name), a hidden line to ask for (prompt). */
+    /** From node to client: read a file (by name), or prompt for a line without echo. */
     static final byte READ = 'r';
 
     static final byte ASK = 'a';
 
-    /** Node to client: a piece of a big file (its name, from where). */
+    /** From node to client: read a chunk of a large file (by name and offset). */
     static final byte PIECE = 'p';
 
-    /** Node to client: a file to write (its name, whether it may replace one); some of its content, not answered; its end. */
+    /**
+     * From node to client: create a file (name, and whether it may replace one), append content (not answered), and
+     * finish it.
+     */
     static final byte CREATE = 'c';
 
     static final byte CONTENT = 'w';
     static final byte FINISH = 'f';
 
-    /** Client to node: the command; what was asked for; why it cannot be had. */
+    /** From client to node: the command, the requested data, or the reason why the data is unavailable. */
     static final byte COMMAND = 'C';
 
     static final byte ANSWER = 'A';
@@ -61,13 +64,17 @@ final class ConsoleFrames {
         send(channel, type, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The next frame, its type first; fails with {@link EOFException} when the other side is gone. */
+    /**
+     * Returns the next frame, starting with its type. Throws {@link EOFException} if the peer has closed the
+     * connection.
+     */
     static ByteBuffer receive(SocketChannel channel) throws IOException {
         ByteBuffer header = read(channel, ByteBuffer.allocate(HEADER));
         byte type = header.get();
         int length = header.getInt();
         if (length < 0 || length > LIMIT) {
-            throw new IOException("a frame of ".concat(Integer.toString(length)).concat(" bytes"));
+            throw new IOException(
+                    "invalid frame length of ".concat(Integer.toString(length)).concat(" bytes"));
         }
         ByteBuffer frame = ByteBuffer.allocate(length + 1);
         return read(channel, frame.put(type));
@@ -76,7 +83,7 @@ final class ConsoleFrames {
     private static ByteBuffer read(SocketChannel channel, ByteBuffer into) throws IOException {
         while (into.hasRemaining()) {
             if (channel.read(into) < 0) {
-                throw new EOFException("the other side has gone");
+                throw new EOFException("the peer closed the connection");
             }
         }
         return into.flip();
@@ -92,7 +99,7 @@ final class ConsoleFrames {
         return new String(bytes(frame), StandardCharsets.UTF_8);
     }
 
-    /** Several parts in one frame. */
+    /** Encodes several parts as the content of one frame. */
     static byte[] join(byte[]... parts) throws IOException {
         ByteArrayOutputStream joined = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(joined);
@@ -108,13 +115,14 @@ final class ConsoleFrames {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(joined));
         int count = in.readInt();
         if (count < 0 || count > joined.length / 4) {
-            throw new IOException("a frame of ".concat(Integer.toString(count)).concat(" parts"));
+            throw new IOException(
+                    "invalid frame with ".concat(Integer.toString(count)).concat(" parts"));
         }
         byte[][] parts = new byte[count][];
         for (int i = 0; i < count; i++) {
             int length = in.readInt();
             if (length < 0 || length > in.available()) {
-                throw new IOException("a frame that ends early");
+                throw new IOException("truncated frame");
             }
             parts[i] = in.readNBytes(length);
         }

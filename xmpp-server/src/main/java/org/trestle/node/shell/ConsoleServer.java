@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's side of the console: listens on {@code admin.sock} and runs each command on a thread of its own bounded
- * executor, so that commands may block. One command more than the limit is turned away in words.
+ * The node's side of the console. It listens on {@code admin.sock} and runs each command on a thread of its own bounded
+ * executor, so commands may block. A command beyond the limit is refused with a message.
  */
 public final class ConsoleServer implements AutoCloseable {
     /** The socket's name in the data directory. */
@@ -35,12 +35,14 @@ public final class ConsoleServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ConsoleServer.class);
     private static final int LONGEST_SOCKET_NAME = 107;
 
-    /** Its name is in a file, and opening that takes a descriptor, too: without one it is told by its number. */
+    /** Resolving a user name needs a file descriptor too. If none is available, root is reported by its numeric ID. */
     private static final Set<String> ROOT = Set.of("root", "0");
 
     private static final long IDLE_SECONDS = 60;
 
-    /** Threads that tell those beyond the limit that they are; beyond these, connections are just closed. */
+    /**
+     * The number of additional threads that refuse commands beyond the limit. Further connections are simply closed.
+     */
     private static final int TURNING_AWAY = 4;
 
     private final Path socket;
@@ -69,15 +71,16 @@ public final class ConsoleServer implements AutoCloseable {
     }
 
     /**
-     * Listens in {@code directory}, which the caller has locked: a socket that is there is a dead node's and goes.
+     * Listens in {@code directory}. The caller has locked it, so an existing socket belongs to a dead node and is
+     * removed.
      *
-     * @param limit how many commands run at once
+     * @param limit the maximum number of concurrent commands
      */
     public static ConsoleServer open(Path directory, int limit, Console console) throws ConsoleException {
         Path socket = directory.resolve(SOCKET);
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_NAME) {
-            throw new ConsoleException("the data directory's name is too long for a Unix socket in it (" + socket
-                    + "): name one of at most " + (LONGEST_SOCKET_NAME - SOCKET.length() - 1) + " bytes");
+            throw new ConsoleException("the path of the data directory is too long for a Unix socket (" + socket
+                    + "); use a path of at most " + (LONGEST_SOCKET_NAME - SOCKET.length() - 1) + " bytes");
         }
         try {
             Files.deleteIfExists(socket);
@@ -117,7 +120,7 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    /** Whether there is a descriptor now for whoever waits. */
+    /** Releases the spare file descriptor for the pending connection, and returns whether there was one. */
     private boolean isGiven() {
         try {
             return reserve.give();
@@ -126,7 +129,10 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    /** Whether the node's own user or root typed it; the file's mode says the same, but only once it is set. */
+    /**
+     * Returns whether the peer is root or the node's own user. The socket's file mode enforces this too, but is set
+     * only after binding.
+     */
     private boolean ours(SocketChannel channel) throws IOException {
         UserPrincipal user =
                 channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
@@ -148,9 +154,9 @@ public final class ConsoleServer implements AutoCloseable {
             Invocation invocation = terminal.invocation();
             ConsoleFrames.send(channel, ConsoleFrames.EXIT, new byte[] {(byte) run(invocation, terminal)});
         } catch (IOException gone) {
-            log.debug("console: the operator left before the command ended: {}", gone.getMessage());
+            log.debug("console: the client disconnected before the command ended: {}", gone.getMessage());
         } catch (RuntimeException ours) {
-            // The last resort of this thread: the command fails, the console goes on.
+            // This is the last handler on the thread. The command fails, and the console keeps running.
             log.error("console: a command failed unexpectedly", ours);
         } finally {
             open.remove(channel);
@@ -161,7 +167,7 @@ public final class ConsoleServer implements AutoCloseable {
     private int run(Invocation invocation, Terminal terminal) throws IOException {
         if (!places.tryAcquire()) {
             terminal.err("FAILURE: " + limit
-                    + " console commands are running on this node already; try again in a moment\n");
+                    + " console commands are already running on this node; try again in a moment\n");
             return 1;
         }
         try {
@@ -171,7 +177,7 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    /** Stops listening, and ends the commands that still run. */
+    /** Stops listening and interrupts the commands that are still running. */
     @Override
     public void close() {
         rests.close();

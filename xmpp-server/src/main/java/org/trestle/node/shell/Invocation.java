@@ -3,10 +3,10 @@ package org.trestle.node.shell;
 import java.util.List;
 
 /**
- * A command as it was typed.
+ * A command line as the operator typed it.
  *
- * @param program the program's name: xmpp, turn, pki, user, dns, or trestle
- * @param arguments all that followed the program's name, without {@code --node DIR}
+ * @param program the name of the program: xmpp, turn, pki, user, dns or trestle
+ * @param arguments everything after the name of the program, except {@code --node DIR}
  */
 public record Invocation(String program, List<String> arguments) {
     public Invocation {

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** The operator's terminal for a command that needs no node. */
+/** The operator's terminal for a command that runs without a node. */
 public record LocalTerminal(OutputStream shown, OutputStream beside) implements Terminal {
 
     @Override

@@ -3,10 +3,10 @@ package org.trestle.node.shell;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A file that is being written for the operator: it is there, whole, after {@link #finish}, and without it never. */
+/** A file that is being written for the operator. It appears, complete, only when {@link #finish} succeeds. */
 public abstract class NewFile extends OutputStream {
 
-    /** Puts the file in its place, and says where it is. */
+    /** Moves the file to its final location, and returns its path. */
     public abstract String finish() throws IOException, ConsoleException;
 
     @Override

@@ -5,19 +5,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What starts a node: that of a package has a configuration, a user and a service of its own, and would not start any more once
- * another user's node has left files in its directory.
+ * Builds the command that starts a node. A node installed from the package has its own configuration, user and service,
+ * and fails to start after a node run by another user has left files in its directory.
  */
 public final class NodeStart {
-    /** Where packages have the configuration of their node. */
+    /** The configuration file of a node that was installed from the package. */
     public static final Path PACKAGED = Path.of("/etc/trestle/trestle.conf");
 
-    /** There while systemd runs. */
+    /** This directory exists while systemd is running. */
     private static final Path SYSTEMD = Path.of("/run/systemd/system");
 
     private NodeStart() {}
 
-    /** The command for the node of a package. */
+    /** Returns the command that starts a node installed from the package. */
     public static String packaged() throws IOException {
         Path directory = Path.of(ConsoleClient.DEFAULT_DIRECTORY);
         String owner = Files.isDirectory(directory) ? Files.getOwner(directory).getName() : "trestle";
@@ -30,7 +30,7 @@ public final class NodeStart {
                 : as(owner, asking).concat("trestle run --config ").concat(PACKAGED.toString());
     }
 
-    /** The command for the node in this data directory. */
+    /** Returns the command that starts the node in the data directory. */
     static String of(Path directory) throws IOException {
         if (directory.toString().equals(ConsoleClient.DEFAULT_DIRECTORY) && Files.exists(PACKAGED)) {
             return packaged();
@@ -39,7 +39,10 @@ public final class NodeStart {
         return as(owner, user()).concat("trestle run");
     }
 
-    /** Nothing when it is who asks. Nor when it is root: a volume may be root's and lent to a group, and no node needs to be root. */
+    /**
+     * Returns the prefix that runs a command as the owner. None is needed if the owner is the current user, or is root:
+     * a volume may belong to root and be writable by a group, and no node needs to run as root.
+     */
     private static String as(String owner, String asking) {
         return owner.equals(asking) || owner.equals("root")
                 ? ""

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
-/** The operator's files, read with the operator's rights from where the operator stands. */
+/** Reads files on the operator's side, with the operator's permissions and working directory. */
 final class OwnFiles {
-    /** The most that is read at once of a file that may be bigger than memory. */
+    /** The maximum number of bytes that are read at once from a file that may not fit into memory. */
     static final int PIECE = 1 << 20;
 
     private OwnFiles() {}
@@ -35,7 +35,7 @@ final class OwnFiles {
         } catch (NoSuchFileException missing) {
             throw new Refusal("there is no file ".concat(name).concat(" here"), missing);
         } catch (AccessDeniedException denied) {
-            throw new Refusal("you may not read ".concat(name), denied);
+            throw new Refusal("no permission to read ".concat(name), denied);
         } catch (IOException unreadable) {
             throw new Refusal(
                     name.concat(" cannot be read: ").concat(String.valueOf(unreadable.getMessage())), unreadable);
@@ -46,7 +46,7 @@ final class OwnFiles {
         return content;
     }
 
-    /** A part of a file that may be big; nothing at its end. */
+    /** Returns a chunk of a file that may be large, or an empty array at the end of the file. */
     static byte[] piece(String name, long from) throws Refusal {
         Path path = Typed.path(name);
         if (Files.isDirectory(path)) {
@@ -62,7 +62,7 @@ final class OwnFiles {
         } catch (NoSuchFileException missing) {
             throw new Refusal("there is no file ".concat(name).concat(" here"), missing);
         } catch (AccessDeniedException denied) {
-            throw new Refusal("you may not read ".concat(name), denied);
+            throw new Refusal("no permission to read ".concat(name), denied);
         } catch (IOException unreadable) {
             throw new Refusal(
                     name.concat(" cannot be read: ").concat(String.valueOf(unreadable.getMessage())), unreadable);

@@ -14,7 +14,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A file that the node writes with the operator's rights, for the operator alone: first beside its place, then in it. */
+/**
+ * A file that the client writes for the node, with the operator's permissions and readable only by the operator. It is
+ * written under a temporary name and then renamed.
+ */
 final class OwnNewFile {
     private static final String UNFINISHED = ".part";
 
@@ -37,11 +40,11 @@ final class OwnNewFile {
             throw new Refusal(name.concat(" is a directory, not a file"));
         }
         if (!replace && Files.exists(place)) {
-            throw new Refusal(name.concat(" is there already; take another name, or type --force to replace it"));
+            throw new Refusal(name.concat(" already exists; choose another name, or add --force to replace it"));
         }
         Path aside = place.resolveSibling(place.getFileName().toString().concat(UNFINISHED));
         try {
-            Files.deleteIfExists(aside); // of somebody who was interrupted
+            Files.deleteIfExists(aside); // An interrupted command may have left it.
             return new OwnNewFile(
                     name,
                     place,
@@ -51,7 +54,7 @@ final class OwnNewFile {
                             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))));
         } catch (AccessDeniedException | FileAlreadyExistsException denied) {
-            throw new Refusal("you may not write ".concat(aside.toString()), denied);
+            throw new Refusal("no permission to write ".concat(aside.toString()), denied);
         } catch (NoSuchFileException missing) {
             throw new Refusal("there is no directory for ".concat(name), missing);
         } catch (IOException unwritable) {
@@ -63,7 +66,7 @@ final class OwnNewFile {
         return name.concat(" cannot be written: ").concat(String.valueOf(why.getMessage()));
     }
 
-    /** A failure is told at the end: nobody waits for an answer to each part. */
+    /** A failure is reported by {@link #finish}, because the node does not wait for a response to each part. */
     void write(ByteBuffer part) {
         try {
             while (part.hasRemaining() && failure == null) {
@@ -74,7 +77,7 @@ final class OwnNewFile {
         }
     }
 
-    /** Its full name. */
+    /** Completes the file and returns its absolute path. */
     String finish() throws Refusal {
         if (failure != null) {
             throw new Refusal(failure);
@@ -89,7 +92,7 @@ final class OwnNewFile {
         }
     }
 
-    /** Leaves nothing behind that is not finished. */
+    /** Deletes the file if it is unfinished. */
     void end() throws IOException {
         channel.close();
         Files.deleteIfExists(aside);

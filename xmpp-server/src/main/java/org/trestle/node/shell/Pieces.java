@@ -4,13 +4,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** A file of which no more than a piece is in memory. */
+/** Streams a file while holding only one chunk of it in memory. */
 final class Pieces extends InputStream {
     private final Source source;
     private long read;
     private ByteBuffer piece = ByteBuffer.allocate(0);
 
-    /** Reads a piece from some place on; nothing at the end. */
+    /** Reads the chunk at an offset. The chunk is empty at the end of the file. */
     @FunctionalInterface
     interface Source {
         byte[] from(long place) throws IOException, ConsoleException;
@@ -20,7 +20,7 @@ final class Pieces extends InputStream {
         this.source = source;
     }
 
-    /** Fails at once when the file cannot be read. */
+    /** Reads the first chunk immediately, so that an unreadable file fails here. */
     static InputStream of(Source source) throws IOException, ConsoleException {
         Pieces pieces = new Pieces(source);
         pieces.next();

@@ -10,11 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Whether a node answers at all. The socket of a frozen one still takes what is sent, and would hand it over when the node goes
- * on; so this is found out before a command is sent, by a connection that asks for nothing: the node ends it at once.
+ * Checks that a node responds before a command is sent to it. The socket of a frozen node still accepts data, and the
+ * node would execute the command when it continues. The probe therefore opens a connection that sends nothing, which a
+ * running node closes immediately.
  */
 public final class Pulse extends Thread {
-    /** More than a busy node needs, and less than those wait who watch it. */
+    /** Longer than a busy node needs, and shorter than the timeouts of monitoring systems. */
     private static final long PATIENCE_MILLIS = 2500;
 
     private final Path socket;
@@ -25,7 +26,10 @@ public final class Pulse extends Thread {
         setDaemon(true);
     }
 
-    /** False when a node has this data directory and does not answer; where none is, whoever connects to it learns why. */
+    /**
+     * Returns false if a node owns the data directory and does not respond. If there is no node, the caller's own
+     * connection attempt reports the reason.
+     */
     public static boolean isFelt(Path directory) {
         Pulse pulse = new Pulse(directory.resolve(ConsoleClient.SOCKET));
         pulse.start();
@@ -44,15 +48,15 @@ public final class Pulse extends Thread {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.shutdownOutput();
-            channel.read(ByteBuffer.allocate(1)); // the end, from whoever looks at it
+            channel.read(ByteBuffer.allocate(1)); // A running node closes the connection.
         } catch (IOException answered) {
             return;
         }
     }
 
-    /** What is said when it is not felt. */
+    /** Returns the message for a node that does not respond. */
     public static String words(Path directory) {
-        return "the node in ".concat(directory.toString()).concat(" runs, but does not answer");
+        return "the node in ".concat(directory.toString()).concat(" is running but does not respond");
     }
 
     public static String cure(Path directory) {
@@ -63,7 +67,7 @@ public final class Pulse extends Thread {
                     ? restart
                     : "if its process was stopped, \"kill -CONT "
                             .concat(process)
-                            .concat("\" lets it go on; else ")
+                            .concat("\" continues it; otherwise ")
                             .concat(restart);
         } catch (IOException unknown) {
             return restart;

@@ -1,8 +1,8 @@
 package org.trestle.node.shell;
 
 /**
- * What the operator's side cannot give to a command, in words for the operator. The node makes a {@link ConsoleException} of it, which
- * needs more than the one jar that the console's programs are started with.
+ * The operator's side cannot provide what a command asked for; the message is for the operator. The node converts it to
+ * a {@link ConsoleException}, which depends on more than the single jar that the console programs load.
  */
 final class Refusal extends Exception {
     private static final long serialVersionUID = 1L;

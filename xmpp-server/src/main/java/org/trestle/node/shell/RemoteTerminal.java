@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The operator's terminal at the other end of the socket. */
+/** The operator's terminal at the other end of the console socket. */
 final class RemoteTerminal implements Terminal {
     private final SocketChannel channel;
     private String folder = "/";
@@ -19,7 +19,7 @@ final class RemoteTerminal implements Terminal {
         this.channel = channel;
     }
 
-    /** The command, which is the first frame: the program, the folder that it was typed in, and the rest. */
+    /** Reads the first frame, which holds the program name, the client's working directory and the arguments. */
     Invocation invocation() throws IOException {
         ByteBuffer frame = ConsoleFrames.receive(channel);
         byte[][] parts =

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file descriptor that is kept, so that one command can still be taken when the process has no other one left: that is when
- * somebody asks what is wrong. Any thread.
+ * Holds a spare file descriptor, so that the console can accept one command when the process has no other descriptor
+ * left. That is exactly when an operator needs to ask what is wrong. Thread-safe.
  */
 final class Reserve implements Closeable {
     private static final Logger log = LoggerFactory.getLogger(Reserve.class);
@@ -23,7 +23,7 @@ final class Reserve implements Closeable {
         keep();
     }
 
-    /** Has one again, when there is one to be had. */
+    /** Acquires a spare descriptor again if one is available. */
     void keep() {
         if (kept.get() != null) {
             return;
@@ -34,11 +34,11 @@ final class Reserve implements Closeable {
                 fresh.close();
             }
         } catch (IOException none) {
-            log.debug("no file descriptor can be kept for the console: {}", none.getMessage());
+            log.debug("cannot reserve a file descriptor for the console: {}", none.getMessage());
         }
     }
 
-    /** Gives it up; whether there was one. */
+    /** Releases the spare descriptor, and returns whether there was one. */
     boolean give() throws IOException {
         FileChannel channel = kept.getAndSet(null);
         if (channel != null) {

@@ -6,8 +6,8 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operator's side of a running command. Files and secrets are read there, with the operator's rights and from where
- * the operator stands. All methods block; {@link IOException} means that the operator is gone.
+ * The operator's side of a running command. Files and secrets are read there, with the operator's permissions and
+ * working directory. All methods block. An {@link IOException} means that the operator has disconnected.
  */
 public interface Terminal {
 
@@ -15,40 +15,45 @@ public interface Terminal {
 
     void err(String text) throws IOException;
 
-    /** Shows what happens while it happens, or nothing, to learn whether somebody still reads; not where answers are sent whole. */
+    /**
+     * Streams output while the command runs; an empty text checks that the client is still connected. Transports that
+     * send only complete responses do not support it.
+     */
     default void live(String text) throws IOException, ConsoleException {
         throw new ConsoleException(
-                "nothing can be followed over this connection; type the command on a node, or use \"syslog tail\"");
+                "this connection cannot stream output; run the command on a node, or use \"syslog tail\"");
     }
 
-    /** The file's bytes, {@value ConsoleFrames#LIMIT} at most; {@code -} is standard input. */
+    /**
+     * Returns the content of a file, at most {@value ConsoleFrames#LIMIT} bytes. The name {@code -} means standard
+     * input.
+     */
     byte[] file(String name) throws IOException, ConsoleException;
 
-    /** The full name of what {@link #file} reads, when that is on the node's machine; else null. */
+    /** Returns the absolute path of what {@link #file} reads if the file is on the node's host, and null otherwise. */
     default @Nullable String place(String name) {
         return null;
     }
 
     /**
-     * The file's bytes as they are read, however many these are. Reading fails with {@link UnusableFileException} when the file
-     * is gone in the middle.
+     * Streams a file of any size. Reading fails with {@link UnusableFileException} if the file disappears in the
+     * meantime.
      */
     default InputStream open(String name) throws IOException, ConsoleException {
         return new ByteArrayInputStream(file(name));
     }
 
-    /** Begins a new file of the operator's. {@code replace}: whether one of that name may go. */
+    /** Creates a file on the operator's side. {@code replace} allows it to replace an existing file. */
     default NewFile create(String name, boolean replace) throws IOException, ConsoleException {
-        throw new ConsoleException(
-                "no file can be written over this connection; type the command on a node, or use HTTPS");
+        throw new ConsoleException("this connection cannot write files; run the command on a node, or use HTTPS");
     }
 
-    /** Asks for one line without showing it; fails when there is no terminal to ask on. */
+    /** Prompts for one line without echo. Fails if there is no terminal. */
     String secret(String prompt) throws IOException, ConsoleException;
 
     /**
-     * The secret that {@code option} would name a file for, from those who send all that a command may ask for together with
-     * it; null where secrets are asked for.
+     * Returns the secret for {@code option} if the transport sends secrets together with the command, as HTTPS does.
+     * Returns null if the transport prompts for secrets.
      */
     default @Nullable String given(String option) throws ConsoleException {
         return null;

@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was typed, and files by their names, in UTF-8 whatever the locale is. Java decodes both by the locale, and where that
- * is C or none, every letter beyond ASCII is lost before {@code main}. The system still has the octets.
+ * Reads arguments, environment variables and file names as UTF-8 regardless of the locale. Java decodes them with the
+ * locale's encoding, and in the C locale every non-ASCII character is lost before {@code main} runs. The operating
+ * system still has the original bytes.
  */
 public final class Typed {
     private static final char LOST = '\uFFFD';
@@ -20,18 +21,18 @@ public final class Typed {
 
     private Typed() {}
 
-    /** The arguments of {@code main} as they were typed; a letter that is not UTF-8 is U+FFFD, see {@link #isWhole}. */
+    /** Returns the arguments of {@code main} as they were typed. Invalid UTF-8 becomes U+FFFD; see {@link #isWhole}. */
     public static List<String> words(String[] decoded) throws IOException {
         List<String> words = new ArrayList<>(List.of(decoded));
         List<byte[]> typed = UTF_8 ? List.of() : entries("/proc/self/cmdline");
-        int before = typed.size() - decoded.length; // the program's name and the options of the JVM
+        int before = typed.size() - decoded.length; // These are the executable and the JVM options.
         for (int i = 0; i < decoded.length && before > 0; i++) {
             words.set(i, new String(typed.get(before + i), StandardCharsets.UTF_8));
         }
         return words;
     }
 
-    /** A variable of the environment, or null when there is none or it is empty. */
+    /** Returns an environment variable, or null if it is unset or empty. */
     public static @Nullable String variable(String name) throws IOException {
         String value = System.getenv(name);
         if (value == null || value.isEmpty() || UTF_8) {
@@ -47,12 +48,14 @@ public final class Typed {
         return value;
     }
 
-    /** Whether each letter of a text arrived. */
+    /** Returns whether every character of the text was decoded successfully. */
     public static boolean isWhole(String text) {
         return text.indexOf(LOST) < 0;
     }
 
-    /** The file of this name. Only the URI of a file takes octets, and only a full one: hence the detour. */
+    /**
+     * Returns the path with this name. It is built from a URI because only an absolute file URI can carry raw bytes.
+     */
     public static Path path(String name) {
         if (UTF_8) {
             return Path.of(name);
@@ -73,7 +76,7 @@ public final class Typed {
         return Path.of(URI.create(uri.toString()));
     }
 
-    /** The full name of a file that exists. */
+    /** Returns the absolute path of an existing file. */
     static String name(Path file) throws IOException {
         return UTF_8
                 ? file.toAbsolutePath().toString()

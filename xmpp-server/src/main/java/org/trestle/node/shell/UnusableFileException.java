@@ -2,7 +2,7 @@ package org.trestle.node.shell;
 
 import java.io.IOException;
 
-/** A file of the operator's that cannot be read to its end; the message says why, and what to do. */
+/** An operator's file cannot be read to its end. The message gives the cause and the remedy. */
 public final class UnusableFileException extends IOException {
     private static final long serialVersionUID = 1L;
 

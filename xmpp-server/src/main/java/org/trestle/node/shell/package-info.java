@@ -1,7 +1,7 @@
 /**
- * The console: a client program, a Unix domain socket in the data directory, and the server side in the node. Decides how
- * arguments, files, secrets and output travel, and knows no command. Imports nothing of ours: the client program must
- * start quickly.
+ * The console transport: a client program, a Unix domain socket in the data directory, and the server side in the node.
+ * It defines how arguments, files, secrets and output are transferred, and knows no commands. It imports nothing else
+ * from the project, because the client program must start quickly.
  */
 @NullMarked
 package org.trestle.node.shell;

@@ -10,17 +10,17 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.settings.SharedSettings;
 
-/** Where call bridges are, as the replicated directory has it. */
+/** Looks up the nodes to which call bridges are connected in the replicated directory. */
 public record Bridges(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
 
     /**
-     * A call bridge under one domain.
+     * A call bridge in one domain.
      *
-     * @param nodes the names of those that it is connected to; it gets what is sent to it on the first
+     * @param nodes the names of the nodes to which it is connected; the first has the active connection
      */
     record Place(String callBridge, String jid, List<String> nodes) {}
 
-    /** Those that are not connected are there, too, under the primary domain. */
+    /** A call bridge that is not connected is listed under the primary domain. */
     List<Place> places() {
         List<Place> places = new ArrayList<>();
         List<String> domains = settings.domainNames();
@@ -39,7 +39,7 @@ public record Bridges(Cluster cluster, CallBridges callBridges, SharedSettings s
         return places;
     }
 
-    /** What operators call a node. */
+    /** Returns the name by which operators know a node. */
     public String name(NodeId node) {
         return cluster.status().peers().stream()
                 .filter(peer -> peer.id().equals(node))

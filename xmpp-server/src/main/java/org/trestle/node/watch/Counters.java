@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.StreamSupport;
 
-/** Reads this node's meters; monitoring reads the same at {@code /metrics}. Any thread. */
+/** Reads this node's meters, which are the same as those at {@code /metrics}. Thread-safe. */
 public record Counters(MeterRegistry registry) {
     private static final String STREAM = "xmpp.stream";
     private static final String EVENT = "event";
@@ -29,7 +29,7 @@ public record Counters(MeterRegistry registry) {
         return sum(registry.find(STREAM).tag(EVENT, event));
     }
 
-    /** All that was counted since the node started. */
+    /** Returns the totals since the node started. */
     Sample total(long slot) {
         return new Sample(
                 slot,
@@ -57,7 +57,7 @@ public record Counters(MeterRegistry registry) {
         return sum(registry.find("turn.bytes-to-peer")) + sum(registry.find("turn.bytes-to-client"));
     }
 
-    /** Requests to the relay, by their true cause; those that every client begins with are not among them. */
+    /** Returns the refused TURN requests by cause, without the authentication challenges that every client receives. */
     Map<String, Long> refused() {
         Map<String, Long> causes = new TreeMap<>();
         for (Meter meter : registry.find(REFUSED).meters()) {

@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the way to other nodes and back takes: the quickest of their last answers, for the others had to wait for something
- * else, too. Any thread.
+ * Tracks the round-trip time to other nodes as the minimum of their latest responses, because slower responses include
+ * queueing delays. Thread-safe.
  */
 final class Delays {
     private static final int LAST = 10;
@@ -28,7 +28,7 @@ final class Delays {
         });
     }
 
-    /** Null when the node has never answered. */
+    /** Returns null if the node has never responded. */
     @Nullable
     Duration to(String node) {
         Deque<Duration> last = answers.get(node);

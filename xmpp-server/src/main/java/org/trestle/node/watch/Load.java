@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a node does at a moment.
+ * A snapshot of a node's load.
  *
- * @param people sessions of users
- * @param guests those of them whose users have an account for a time only, or none
- * @param udp clients of its relay, by how they reach it
- * @param bytes relayed since the node started
- * @param refused requests to its relay since the node started, by their true cause
+ * @param people the number of user sessions
+ * @param guests how many of those belong to guest accounts or anonymous users
+ * @param udp the TURN allocations over UDP; {@code tcp} and {@code tls} count the other transports
+ * @param bytes the bytes relayed since the node started
+ * @param refused the TURN requests refused since the node started, by cause
  */
 record Load(Instant at, long people, long guests, long udp, long tcp, long tls, long bytes, Map<String, Long> refused) {
 
@@ -29,7 +29,7 @@ record Load(Instant at, long people, long guests, long udp, long tcp, long tls, 
                 counters.refused());
     }
 
-    /** The first row has the numbers, each further one a cause. */
+    /** The first row holds the numbers, and each further row holds one cause of refusals. */
     List<List<String>> rows() {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(at.toString(), text(people), text(guests), text(udp), text(tcp), text(tls), text(bytes)));

@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * A line of a node's log.
  *
- * @param level in small letters
- * @param source the part of the server that wrote it
+ * @param level in lower case
+ * @param source the simple name of the logger
  */
 record LogLine(Instant at, String node, String level, String source, String message) {
 

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.LoggerFactory;
 
-/** The last lines that this node has logged. Any thread. */
+/** Keeps the latest lines of this node's log in memory. Thread-safe. */
 final class LogTail extends AppenderBase<ILoggingEvent> {
-    /** Older lines are in the log itself. */
+    /** Older lines are only in the log itself. */
     static final int MOST = 200;
 
     static final int LONGEST = 1000;
 
     private final Deque<LogLine> lines = new ArrayDeque<>();
 
-    /** From now on. */
+    /** Starts capturing log lines. */
     void begin() {
         if (LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             setContext(root.getLoggerContext());
@@ -55,7 +55,7 @@ final class LogTail extends AppenderBase<ILoggingEvent> {
         }
     }
 
-    /** The latest last. */
+    /** Returns the lines, the oldest first. */
     List<LogLine> lines() {
         synchronized (lines) {
             return List.copyOf(lines);

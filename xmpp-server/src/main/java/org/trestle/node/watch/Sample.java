@@ -4,13 +4,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What one node has done within some seconds.
+ * The activity of one node during one sampling interval.
  *
- * @param slot which seconds: the time since 1970 in units of {@link Samples#EACH}
- * @param stanzas that came from clients and call bridges
- * @param logins of both that succeeded
- * @param bytes relayed, to peers and to clients
- * @param refusals logins and requests to the relay that were refused, without those that every client begins with
+ * @param slot the interval, as the time since 1970 in units of {@link Samples#EACH}
+ * @param stanzas the stanzas received from clients and call bridges
+ * @param logins the successful logins of clients and call bridges
+ * @param bytes the bytes relayed to peers and to clients
+ * @param refusals the refused logins and TURN requests, without the authentication challenges that every client
+ *     receives
  */
 record Sample(long slot, long stanzas, long logins, long bytes, long refusals) {
 
@@ -19,7 +20,7 @@ record Sample(long slot, long stanzas, long logins, long bytes, long refusals) {
                 slot, stanzas + other.stanzas, logins + other.logins, bytes + other.bytes, refusals + other.refusals);
     }
 
-    /** What was counted since {@code before}; a counter that is lower began anew. */
+    /** Returns the increase since {@code before}. A counter that has decreased was reset and contributes nothing. */
     Sample since(Sample before) {
         return new Sample(
                 slot,

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What this node has done in the last hour. Any thread. */
+/** The activity of this node during the last hour. Thread-safe. */
 final class Samples {
     static final Duration EACH = Duration.ofSeconds(10);
     static final int MOST = 360;
 
-    /** All counters at a moment, by its slot. */
+    /** Reads the current totals and labels them with the given slot. */
     private final Function<Long, Sample> counters;
 
     private final Deque<Sample> samples = new ArrayDeque<>();
@@ -27,7 +27,7 @@ final class Samples {
         return Math.floorDiv(at.getEpochSecond(), EACH.toSeconds());
     }
 
-    /** Notes what was done since the last call. */
+    /** Records the activity since the previous call. */
     void take(Instant now) {
         Sample total = counters.apply(slot(now));
         synchronized (samples) {
@@ -47,7 +47,7 @@ final class Samples {
         }
     }
 
-    /** The latest last. */
+    /** Returns the samples, the oldest first. */
     List<Sample> all() {
         synchronized (samples) {
             return List.copyOf(samples);

@@ -15,9 +15,9 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.people.Everyone;
 
-/** Watches this node, and asks the others what they have seen. Any thread. */
+/** Samples the load and the log of this node, and queries those of the other nodes. Thread-safe. */
 public final class Watch implements AutoCloseable {
-    /** The most lines that are told. */
+    /** The maximum number of log lines in a result. */
     static final int MOST = 200;
 
     private static final String LOG = "watch.log";
@@ -31,18 +31,18 @@ public final class Watch implements AutoCloseable {
     private final Bridges bridges;
     private final Samples samples;
     final LogTail tail = new LogTail();
-    /** What each node last told, for the time when it tells nothing. */
+    /** The latest load of each node, which is shown while that node does not respond. */
     private final Map<String, Load> known = new ConcurrentHashMap<>();
 
     private volatile Timers.@Nullable Timer next;
     private volatile boolean closed;
 
     /**
-     * A node's load.
+     * The load of one node.
      *
-     * @param answers whether it told this now; else it is what it told last
-     * @param load null when it never told any
-     * @param delay to it and back; null for this node, and when it never answered
+     * @param answers whether the node responded to this query; otherwise the load is the last known one
+     * @param load null if the node has never responded
+     * @param delay the round-trip time; null for this node, and if the node has never responded
      */
     record NodeLoad(
             String node,
@@ -79,14 +79,14 @@ public final class Watch implements AutoCloseable {
         return bridges.places();
     }
 
-    /** Whether there are call bridges, and all of them are connected. */
+    /** Returns whether call bridges are configured and all of them are connected. */
     public boolean bridgesConnected() {
         List<Bridges.Place> places = places();
         return !places.isEmpty()
                 && places.stream().noneMatch(place -> place.nodes().isEmpty());
     }
 
-    /** In the order of the members. */
+    /** Returns the load of each node, in membership order. */
     CompletionStage<List<NodeLoad>> loads() {
         return everyone.ask(LOAD).thenApply(answers -> {
             answers.rows().forEach((node, rows) -> known.put(node, Load.of(rows)));
@@ -108,7 +108,7 @@ public final class Watch implements AutoCloseable {
         });
     }
 
-    /** What all nodes together have done, the latest last. */
+    /** Returns the summed activity of all nodes, the oldest sample first. */
     CompletionStage<List<Sample>> rates() {
         return everyone.ask(RATES).thenApply(answers -> {
             Map<Long, Sample> all = new TreeMap<>();
@@ -117,23 +117,26 @@ public final class Watch implements AutoCloseable {
                     .forEach(rows -> rows.stream()
                             .map(Sample::of)
                             .forEach(sample -> all.merge(sample.slot(), sample, Sample::and)));
-            // The last seconds are not over on every node.
+            // The current interval has not ended on every node.
             all.remove(Samples.slot(timers.now()));
             return List.copyOf(all.values());
         });
     }
 
-    /** The last lines of each node that answers, each its time, level, source and message; the latest last. */
+    /**
+     * Returns the latest log lines of each responding node, the oldest first. A line consists of time, level, source
+     * and message.
+     */
     public CompletionStage<Map<String, List<List<String>>>> logs() {
         return everyone.ask(LOG).thenApply(answers -> answers.rows());
     }
 
-    /** Lines of all nodes, the latest first. */
+    /** Returns the log lines of all nodes, the latest first. */
     CompletionStage<List<LogLine>> log() {
         return everyone.ask(LOG).thenApply(answers -> {
             List<LogLine> lines = new ArrayList<>();
             answers.rows().forEach((node, rows) -> rows.forEach(row -> lines.add(LogLine.of(node, row))));
-            Collections.reverse(lines); // lines of one moment stay in their order
+            Collections.reverse(lines); // The stable sort keeps lines with equal timestamps in order.
             lines.sort(Comparator.comparing(LogLine::at).reversed());
             return lines.stream().limit(MOST).toList();
         });

@@ -7,9 +7,9 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Verb;
 
-/** {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, of all nodes at once. */
+/** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
 public final class WatchCommands implements Capability {
-    /** Longer than a node is waited for. */
+    /** Longer than the timeout for the response of a single node. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final Watch watch;
@@ -31,14 +31,14 @@ public final class WatchCommands implements Capability {
                 Verb.look(
                         "xmpp load",
                         "",
-                        "shows how much each node does, and where call bridges are",
+                        "shows the load of each node, and where the call bridges are connected",
                         WatchReport.LOAD,
                         request -> new WatchReport.Loads(
                                 Await.done(watch.loads(), PATIENCE), watch.places(), accounts.size())),
                 Verb.look(
                         "xmpp rates",
                         "",
-                        "shows what all nodes have done in the last hour",
+                        "shows the activity of all nodes in the last hour",
                         WatchReport.RATES,
                         request -> Await.done(watch.rates(), PATIENCE)),
                 Verb.look(

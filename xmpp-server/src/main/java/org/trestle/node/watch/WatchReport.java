@@ -17,7 +17,7 @@ import org.trestle.node.watch.Bridges.Place;
 import org.trestle.node.watch.Watch.NodeLoad;
 import org.trestle.turn.journal.Printable;
 
-/** How what was seen is told. */
+/** Formats load, activity and log lines as text and JSON. */
 final class WatchReport {
     private static final Fields<NodeLoad> NODE = Fields.<NodeLoad>of()
             .with("node", Schema.TEXT, NodeLoad::node)
@@ -38,9 +38,9 @@ final class WatchReport {
             .with("nodes", Schema.list(Schema.TEXT), Place::nodes);
 
     /**
-     * Nodes, and where call bridges are.
+     * The load of all nodes, and the locations of the call bridges.
      *
-     * @param users how many have an account
+     * @param users the number of accounts
      */
     record Loads(List<NodeLoad> nodes, List<Place> places, int users) {}
 
@@ -94,7 +94,7 @@ final class WatchReport {
 
     private static String away(NodeLoad node) {
         Long micros = micros(node);
-        return micros == null ? "" : String.format(Locale.ROOT, "; answers in %.1f ms", micros / 1000.0);
+        return micros == null ? "" : String.format(Locale.ROOT, "; round trip %.1f ms", micros / 1000.0);
     }
 
     private static @Nullable Long micros(NodeLoad node) {
@@ -107,11 +107,10 @@ final class WatchReport {
         if (load == null) {
             return node.node() + "  does not answer\n";
         }
-        return node.node() + "  " + load.people() + " people"
-                + (load.guests() == 0 ? "" : ", " + load.guests() + " of them guests") + "; relays for " + load.udp()
-                + " by UDP, " + load.tcp()
-                + " by TCP, " + load.tls() + " by TLS; " + load.bytes() + " bytes relayed"
-                + away(node)
+        return node.node() + "  " + load.people() + " sessions"
+                + (load.guests() == 0 ? "" : ", " + load.guests() + " of them guests") + "; TURN allocations: "
+                + load.udp() + " by UDP, " + load.tcp() + " by TCP, " + load.tls() + " by TLS; " + load.bytes()
+                + " bytes relayed" + away(node)
                 + (node.answers()
                         ? ""
                         : " (as of " + load.at().truncatedTo(ChronoUnit.SECONDS) + "; it does not answer)")
@@ -122,8 +121,7 @@ final class WatchReport {
         List<String> nodes = place.nodes();
         String where = nodes.isEmpty() ? "not connected" : "on " + nodes.get(0);
         return place.jid() + "  " + where
-                + (nodes.size() < 2 ? "" : ", stands by on " + String.join(", ", nodes.subList(1, nodes.size())))
-                + "\n";
+                + (nodes.size() < 2 ? "" : ", standby on " + String.join(", ", nodes.subList(1, nodes.size()))) + "\n";
     }
 
     private static String sums(List<Sample> samples) {

@@ -1,6 +1,6 @@
 /**
- * What has happened on the nodes and how much they do, kept in memory for a while: the last lines of the logs, and
- * figures of the last hour. Pages draw it; the console tells it.
+ * Keeps the recent activity of the nodes in memory for the dashboard and the console: the latest log lines, and the
+ * figures of the last hour.
  */
 @NullMarked
 package org.trestle.node.watch;

@@ -28,6 +28,6 @@ public final class Recorded implements Terminal {
 
     @Override
     public String secret(String prompt) throws ConsoleException {
-        throw new ConsoleException("there is no terminal to ask on");
+        throw new ConsoleException("there is no terminal to prompt on");
     }
 }

@@ -38,16 +38,18 @@ final class ClocksTest {
         assertEquals(Map.of(), seen(NOW.plusSeconds(2)));
         Finding behind = only("node2", seen(NOW.minusSeconds(94)));
         assertTrue(
-                behind.words().startsWith("the clock of node2 is 1 min 34 s behind that of this node"), behind::words);
+                behind.words().startsWith("the clock of node2 is 1 min 34 s behind the clock of this node"),
+                behind::words);
         Finding ahead = only("node2", seen(NOW.plusSeconds(7200), NOW));
-        assertTrue(ahead.words().startsWith("the clock of node2 is 2 h 0 min ahead of that"), ahead::words);
+        assertTrue(ahead.words().startsWith("the clock of node2 is 2 h 0 min ahead of the clock"), ahead::words);
     }
 
     @Test
     void whoDiffersFromAllOthersIsOffItself() {
         Finding own = only("node1", seen(NOW.minusSeconds(300), NOW.minusSeconds(301)));
         assertTrue(
-                own.words().startsWith("the clock of this node is 5 min 0 s ahead of those of all others"), own::words);
+                own.words().startsWith("the clock of this node is 5 min 0 s ahead of the clocks of all other nodes"),
+                own::words);
     }
 
     private static Finding only(String node, Map<String, Finding> found) {

@@ -73,7 +73,7 @@ final class DoorsTest {
         assertEquals(List.of(), seen(), "the third node does");
         three.add("10.61.7.1:5222");
         Finding finding = seen().get(0);
-        assertEquals("no other node gets through to port 5222 of node1: no answer", finding.words());
+        assertEquals("no other node can reach port 5222 of node1: no answer", finding.words());
         assertEquals(Set.of(Purpose.LOGINS), finding.stops());
         open.put(ONE, false);
         assertEquals(List.of(), seen(), "XMPP is switched off there");
@@ -84,7 +84,7 @@ final class DoorsTest {
         one.add("10.61.7.3:5222");
         two.add("10.61.7.3:5222");
         Finding finding = seen().get(0);
-        assertEquals("no other node gets through to port 5222 of node3: no answer", finding.words());
+        assertEquals("no other node can reach port 5222 of node3: no answer", finding.words());
         assertEquals(Set.of(), finding.stops());
     }
 
@@ -106,7 +106,7 @@ final class DoorsTest {
         shared.put(TWO, 443);
         assertEquals(Set.of(), seen().get(0).stops());
         assertEquals(
-                "no other node gets through to port 5222 of node1: no answer; people come in by the shared port of node1",
+                "no other node can reach port 5222 of node1: no answer; users can connect through the shared port of node1",
                 seen().get(0).words());
         assertEquals(Set.of(Purpose.BRIDGES), seen().get(1).stops(), "it is not for call bridges");
         two.add("10.61.7.1:443");

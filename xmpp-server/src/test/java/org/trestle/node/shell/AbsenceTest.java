@@ -16,10 +16,10 @@ final class AbsenceTest {
     @Test
     void namesTheOwnerAndWhatToType() {
         assertEquals(
-                "the node in /srv/x runs, and answers only trestle and root; type: sudo -u trestle xmpp --node /srv/x …",
+                "the node in /srv/x is running, but accepts commands only from trestle and root; type: sudo -u trestle xmpp --node /srv/x …",
                 Absence.foreign("xmpp", Path.of("/srv/x"), "trestle", true));
         assertEquals(
-                "whether a node runs in /var/lib/trestle is known only to root; type: sudo -u root turn …",
+                "whether a node runs in /var/lib/trestle can be checked only by root; type: sudo -u root turn …",
                 Absence.foreign("turn", Path.of("/var/lib/trestle"), "root", false));
     }
 

@@ -108,7 +108,7 @@ final class ConsoleTest {
                     type("", "xmpp", "--node=" + directory, "big").out());
             assertEquals(PosixFilePermissions.fromString("rw-------"), Files.getPosixFilePermissions(big));
             assertEquals(
-                    "big is there already; take another name, or type --force to replace it\n",
+                    "big already exists; choose another name, or add --force to replace it\n",
                     type("", "xmpp", "--node=" + directory, "big").out());
             assertEquals(
                     big + "\n20000000\n",
@@ -164,7 +164,7 @@ final class ConsoleTest {
             return 1;
         })) {
             assertEquals(
-                    "there is no terminal to ask on",
+                    "there is no terminal to prompt on",
                     type("x", "xmpp", "--node=" + directory).err());
         }
     }
@@ -176,12 +176,12 @@ final class ConsoleTest {
                         1,
                         "",
                         "xmpp: no node is running in " + directory
-                                + " (no admin.sock): start it with \"trestle run\", or name another with --node DIR\n"),
+                                + " (no admin.sock): start it with \"trestle run\", or select another node with --node DIR\n"),
                 type(null, "xmpp", "status", "--node", directory.toString()));
         Run nowhere = type(null, "xmpp", "--node", directory + "/nowhere");
         assertTrue(nowhere.err().contains("there is no such directory"), nowhere.err());
         assertEquals(
-                "xmpp: --node wants the data directory of a node after it\n",
+                "xmpp: --node must be followed by the data directory of a node\n",
                 type(null, "xmpp", "--node").err());
     }
 
@@ -191,8 +191,9 @@ final class ConsoleTest {
         Files.writeString(directory.resolve("lock"), "4711");
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(directory.resolve("admin.sock")), 1);
-            String silent = "xmpp: the node in " + directory + " runs, but does not answer: if its process was stopped,"
-                    + " \"kill -CONT 4711\" lets it go on; else restart it\n";
+            String silent =
+                    "xmpp: the node in " + directory + " is running but does not respond: if its process was stopped,"
+                            + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
             long start = System.nanoTime();
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
             assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "it waits for ever");
@@ -261,7 +262,7 @@ final class ConsoleTest {
             Run second = type(null, "xmpp", "--node=" + directory);
             finish.countDown();
             assertEquals(1, second.exit());
-            assertTrue(second.err().startsWith("FAILURE: 1 console commands are running"), second.err());
+            assertTrue(second.err().startsWith("FAILURE: 1 console commands are already running"), second.err());
             assertTrue(first.waitFor(90, TimeUnit.SECONDS));
             assertEquals(0, first.exitValue());
         }
