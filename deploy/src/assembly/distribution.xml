@@ -99,6 +99,16 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>src/dist/conf/examples/nginx-jitsi.conf</source>
+      <outputDirectory>conf/examples</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>src/dist/conf/examples/turn-for-cluster.conf</source>
+      <outputDirectory>conf/examples</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>../LICENSE</source>
       <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>

@@ -99,6 +99,7 @@ final class PackageIT {
                 List.of("man/man1/xmpp.1.gz", "man/man5/trestle.conf.5.gz", "bash-completion/completions/xmpp")) {
             assertTrue(Files.exists(machine.resolve("usr/share").resolve(file)), file);
         }
+        assertTrue(Files.exists(machine.resolve("usr/lib/trestle/conf/examples/nginx-jitsi.conf")));
         // With systemd, the node answers when the package is installed.
         Process again = booted ? null : start();
         assertTrue(type("xmpp", "user", "list").contains("alice@example.com"));

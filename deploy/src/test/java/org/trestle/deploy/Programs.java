@@ -1,5 +1,7 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +17,13 @@ final class Programs {
         return path != null
                 && Arrays.stream(path.split(File.pathSeparator))
                         .anyMatch(directory -> Files.isExecutable(Path.of(directory, name)));
+    }
+
+    /** Like {@link #need}, but with CI=true a missing program fails the test. */
+    static void needInCi(String name) {
+        assertTrue(
+                has(name) || !"true".equals(System.getenv("CI")), name + " is missing, although .ci/run installs it");
+        need(name);
     }
 
     /** Skips the test, with the reason, when one is missing. */

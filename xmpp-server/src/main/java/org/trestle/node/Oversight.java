@@ -88,7 +88,7 @@ final class Oversight {
                 access.callBridges,
                 services.journal,
                 settled,
-                () -> services.xmpp.serving().running(),
+                () -> services.xmpp.serving().running() && !services.service.refusesClients(),
                 clocks);
         started.add("diagnosis", diagnosis);
     }

@@ -3,6 +3,7 @@ package org.trestle.node.probe;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -57,7 +58,11 @@ final class BridgeKnock {
             try {
                 plain.connect(new InetSocketAddress(address, port), PATIENCE_MILLIS);
             } catch (IOException refused) {
-                return List.of(Step.failed("tcp", place + " does not accept connections: " + refused.getMessage()));
+                String hint = refused instanceof ConnectException
+                        ? "; a node also refuses while it is draining or has no quorum"
+                        : "";
+                return List.of(
+                        Step.failed("tcp", place + " does not accept connections: " + refused.getMessage() + hint));
             }
             knock.steps.add(Step.done("tcp", place + " accepts connections"));
             knock.speak(plain, host, port, place);

@@ -46,7 +46,7 @@ public final class Doors {
      *
      * @param componentPort this node's component port; the other nodes are assumed to use the same
      * @param sharedPort likewise for the shared port; 0 if there is none
-     * @param open whether XMPP is running on this node
+     * @param open whether this node accepts clients; a draining or fenced node closes its ports on purpose
      * @param bridgesConnected whether call bridges are configured and all of them are connected
      * @param threads runs blocking work
      */

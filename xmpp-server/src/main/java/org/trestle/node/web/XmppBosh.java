@@ -52,6 +52,13 @@ public record XmppBosh(Supplier<@Nullable WebStreams> streams, int unauthenticat
                 ? HttpRoute.now(HttpAnswer.refusal(
                         HttpResponseStatus.SERVICE_UNAVAILABLE, "this node takes nobody now; try another one"))
                 : now.bosh(request.content(), XmppWebSocket.client(request), request.gone())
-                        .thenApply(body -> HttpAnswer.of(HttpResponseStatus.OK, "text/xml; charset=utf-8", body));
+                        .thenApply(body -> HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body));
+    }
+
+    /** A proxy can ask for 404, the legacy form of {@code item-not-found} (XEP-0124 17.1), in order to try the next node. */
+    private static HttpResponseStatus status(HttpRequest request, byte[] body) {
+        return "404".equals(request.header("trestle-unknown-session")) && WebStreams.isUnknownSession(body)
+                ? HttpResponseStatus.NOT_FOUND
+                : HttpResponseStatus.OK;
     }
 }

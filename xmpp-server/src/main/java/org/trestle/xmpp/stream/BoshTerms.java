@@ -14,7 +14,9 @@ import org.trestle.xmpp.xml.XmlWriter;
  * @param secure whether the client speaks HTTPS
  */
 record BoshTerms(long first, int longest, int hold, boolean acknowledged, String version, boolean secure) {
-    private static final int LONGEST_WAIT = 60;
+    /** In seconds. It is below the 60 s after which nginx and many load balancers abort an idle request by default. */
+    private static final int LONGEST_WAIT = 50;
+
     private static final int MOST_HELD = 1;
     private static final int MINOR_VERSION = 11;
 

@@ -3,6 +3,7 @@ package org.trestle.xmpp.stream;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoopGroup;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,6 +51,11 @@ public final class WebStreams {
         BoshBody body = BoshBody.read(content);
         String sid = body == null ? null : body.attribute("sid");
         return sid == null || !sessions.containsKey(sid);
+    }
+
+    /** Whether this result of {@link #bosh} says that the session does not exist on this node. */
+    public static boolean isUnknownSession(byte[] answer) {
+        return Arrays.equals(answer, BoshText.end("item-not-found"));
     }
 
     /**

@@ -130,6 +130,7 @@ final class BoshStreamTest {
         String answer = open(theirs);
         assertTrue(answer.contains(" ver='" + spoken + "' "), answer);
         assertTrue(answer.contains(" inactivity='60' maxpause='120' "), answer);
+        assertTrue(answer.contains(" wait='50' "), "below the default timeout of nginx: " + answer);
         assertFalse(answer.contains(" ack="), answer);
     }
 
