@@ -137,6 +137,7 @@ final class DialoguesTest {
                 Files.writeString(data.resolve("token.pem"), pem("PUBLIC KEY", keys.getPublic()));
                 Files.writeString(data.resolve("token.key"), pem("PRIVATE KEY", keys.getPrivate()));
             }
+            case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = Statuses.full();
             case "removed" -> node.status = Statuses.removed();

@@ -97,7 +97,9 @@ import org.trestle.node.watch.Watch;
 import org.trestle.node.xmpp.XmppControl;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.xmpp.feature.jitsi.Setup;
+import org.trestle.xmpp.feature.muc.Affiliation;
 import org.trestle.xmpp.feature.muc.Seats;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.server.Elsewhere;
 import org.trestle.xmpp.server.Online;
@@ -275,6 +277,15 @@ final class FakeNode implements XmppControl, Membership {
         Seats.take(tables, setup.brewery(), "focus", focus, "");
         Seats.take(tables, setup.brewery(), "jvb-1", bridge, stats);
         Seats.take(tables, setup.brewery(), "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
+    }
+
+    /** Creates two persistent rooms, one of them with an occupant. */
+    void rooms() {
+        BareJid team = BareJid.of("team@conference.example.com");
+        Seats.persistentRoom(tables, team, Map.of("alice@example.com", Affiliation.OWNER));
+        Seats.take(tables, team, "Alice", Jid.of("alice@example.com/desk"), "<show>away</show>");
+        Seats.persistentRoom(
+                tables, BareJid.of("archive@conference.example.com"), Map.of("bob@example.com", Affiliation.OWNER));
     }
 
     private static Online online(String jid, Online.Role role, String address) {

@@ -5,6 +5,8 @@ import static org.trestle.cluster.api.TableKind.DURABLE_STATE;
 import static org.trestle.cluster.api.TableKind.LIVE_STATE;
 
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +79,11 @@ public final class TableCatalog {
             Map.entry(".turn-relays", LIVE_STATE));
 
     private TableCatalog() {}
+
+    /** Returns the names of all declared tables, in order. */
+    public static Set<String> names() {
+        return new TreeSet<>(KINDS.keySet());
+    }
 
     /** Returns the kind of a table, or null if this release does not know the table. */
     public static @Nullable TableKind kindOf(String table) {

@@ -8,6 +8,10 @@ public enum Resource {
     STATE(Unit.BYTES, "the replicated state", "remove data that is not needed, or " + Remedy.MORE_HEAP),
     STATE_MESSAGES(
             Unit.BYTES, "offline messages", "wait for the recipients to log in, delete them, or " + Remedy.MORE_HEAP),
+    OFFLINE_ANONYMOUS(
+            Unit.BYTES,
+            "offline messages of anonymous users and guests",
+            "wait for the recipients to log in, or " + Remedy.MORE_HEAP),
     STATE_ACCOUNT_DATA(Unit.BYTES, "rosters and block lists", Remedy.FEWER_ACCOUNTS),
     STATE_SESSIONS(Unit.BYTES, "the session directory", Remedy.MORE_HEAP),
     STATE_ACCOUNTS(Unit.BYTES, "accounts and guests", Remedy.FEWER_ACCOUNTS),

@@ -60,7 +60,7 @@ enum Share {
         return switch (table) {
             case "rooms", "room-occupants", "room-events" -> ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
-            case ACCOUNT_STATUS, SECOND_CREDENTIALS, "deleted-names" -> ACCOUNTS;
+            case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
             default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
         };
     }
@@ -82,7 +82,7 @@ enum Share {
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {
-            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, "deleted-names" -> true;
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> true;
             default -> false;
         };
     }

@@ -62,6 +62,11 @@ public interface Accounts {
         return at > 0 && AnonymousNames.isLike(jid.substring(0, at)) && !exists(jid);
     }
 
+    /** Returns whether this bare JID belongs to an anonymous user or a guest. Neither may store anything on the server. */
+    default boolean isTemporary(String jid) {
+        return isAnonymous(jid) || standing(jid).expiry() != null;
+    }
+
     /**
      * Adds the accounts of a table as people save it (see {@link org.trestle.auth.sheet.Sheet}). Lines that are wrong are
      * reported and left out, all others are written. A run that ended early can be repeated and goes on there.

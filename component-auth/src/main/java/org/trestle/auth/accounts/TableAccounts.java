@@ -21,8 +21,11 @@ import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 
 /** The accounts in the replicated table {@code users}: key = bare Jid, value = {@link AccountRow}. */
 public final class TableAccounts implements Accounts, Credentials {
@@ -74,6 +77,11 @@ public final class TableAccounts implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
+        // Anybody who knows a call can obtain guest accounts, so they must leave room for those that operators add.
+        if (!tables.admits(Resource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
+            return CompletableFuture.failedFuture(new StateFullException(
+                    "the server has no memory left for guests; try again when some of them have expired"));
+        }
         return expiry.isAfter(clock.instant())
                 ? add(jid, password, false, Standing.guest(expiry))
                 : failed("the expiry of a guest is in the past: " + expiry);

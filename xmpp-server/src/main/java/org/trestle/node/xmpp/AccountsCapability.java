@@ -40,6 +40,7 @@ public final class AccountsCapability implements Capability {
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
         verbs.addAll(new AnonymousCommands(cluster, settings).verbs());
         verbs.addAll(new RoomCommands(cluster, callBridges, settings).verbs());
+        verbs.addAll(new RoomAdminCommands(cluster).verbs());
         verbs.addAll(new ServiceCommands(cluster, settings).verbs());
         return verbs;
     }

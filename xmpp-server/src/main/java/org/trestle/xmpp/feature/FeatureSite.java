@@ -5,8 +5,10 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionLimits;
 
 /**
@@ -27,4 +29,10 @@ public record FeatureSite(
         SessionLimits limits,
         ExternalServices services,
         Timers timers,
-        MeterRegistry registry) {}
+        MeterRegistry registry) {
+    /** Returns the priorities of addresses. The accounts of Jitsi Meet's services count as ordinary accounts here. */
+    public PeerPriorities priorities() {
+        return new PeerPriorities(
+                accounts, domains, new ComponentNames(callBridges, domains)::isComponent, account -> false);
+    }
+}

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -128,6 +129,12 @@ final class ResourceClaims {
         if (former == null && directory.bindings(account).size() >= most) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT, "this account has " + most + " sessions, no more are allowed")));
+            return;
+        }
+        if (former == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {
+            claim.result.complete(refused(StanzaError.of(
+                    Condition.RESOURCE_CONSTRAINT,
+                    "the cluster has no memory left for more sessions; try again later")));
             return;
         }
         ClientSession session = new ClientSession(cluster.self() + "." + names.of(8), jid, claim.stream, sessions);

@@ -26,6 +26,14 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
     public static final Setting<Integer> MAX_SESSIONS =
             new Setting<>("max_sessions", Integer::valueOf, most -> Integer.toString(most));
 
+    /** The number of occupants that a room may have. */
+    public static final Setting<Integer> ROOM_OCCUPANTS =
+            new Setting<>("room.max_occupants", Integer::valueOf, most -> Integer.toString(most));
+
+    /** The number of persistent rooms that an account may have. */
+    public static final Setting<Integer> PERSISTENT_ROOMS =
+            new Setting<>("room.max_persistent", Integer::valueOf, most -> Integer.toString(most));
+
     /** What becomes of a login whose resource is taken. */
     public static final Setting<ConflictPolicy> RESOURCE_CONFLICT =
             new Setting<>("resource_conflict", ConflictPolicy::of, ConflictPolicy::word);

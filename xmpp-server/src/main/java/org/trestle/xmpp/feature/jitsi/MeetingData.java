@@ -75,9 +75,9 @@ public final class MeetingData {
         Change.Builder change = Change.of();
         write(change, room, row, after);
         more.accept(change);
-        return tables.commit(change.build())
-                .thenCompose(outcome -> outcome.applied() || number == ATTEMPTS
-                        ? CompletableFuture.completedFuture(outcome.applied())
+        return rooms.commit(change.build())
+                .thenCompose(result -> result != Rooms.Result.CONFLICT || number == ATTEMPTS
+                        ? CompletableFuture.completedFuture(result == Rooms.Result.APPLIED)
                         : change(room, edit, more, number + 1));
     }
 

@@ -10,6 +10,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.jid.BareJid;
 
 /**
  * Removes the affiliations and reserved nicknames of deleted accounts and call bridges from all rooms. Bans remain, so
@@ -32,7 +33,15 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     private CompletionStage<Void> clean(Predicate<String> deleted, boolean releaseRooms) {
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
         for (Row row : tables.rows(RoomBook.ROOMS)) {
-            if (!holders(Room.decode(row), deleted).isEmpty()) {
+            Room stored = Room.decode(row);
+            String creator = RoomTariff.creator(tables, row.key(), stored);
+            if (stored.config().persistent()
+                    && creator != null
+                    && !creator.equals(row.key())
+                    && deleted.test(creator)) {
+                steps = steps.thenComposeAsync(done -> chargeToItself(row.key()), executor);
+            }
+            if (!holders(stored, deleted).isEmpty()) {
                 steps = steps.thenComposeAsync(
                         done -> RoomUpdate.apply(
                                 tables, executor, row.key(), room -> without(room, deleted, releaseRooms)),
@@ -45,6 +54,17 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
             }
         }
         return steps;
+    }
+
+    /**
+     * Makes a room its own creator. A new account of the deleted name is then not charged for the room, and {@link
+     * RoomCleanup} does not mistake it for one that an anonymous user has left behind.
+     */
+    private CompletionStage<Void> chargeToItself(String address) {
+        Change.Builder change = Change.of();
+        BareJid room = BareJid.of(address);
+        RoomTariff.setCreator(change, room, room);
+        return tables.commit(change.build()).thenAccept(outcome -> {});
     }
 
     private CompletionStage<Void> releaseNickname(Row row) {

@@ -1,8 +1,10 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.lang.ref.SoftReference;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Payload;
 
@@ -20,19 +22,32 @@ final class Faces {
      */
     record Face(Occupant who, Affiliation affiliation, FullJid from, Payload named, Payload unnamed) {}
 
-    private final Map<String, Face> bySession = new HashMap<>();
+    private static final int MAX_CACHED_PRESENCE_BYTES = 4 << 10;
+
+    /** No budget counts this cache, so the garbage collector may discard it when memory is short. */
+    private SoftReference<@Nullable Map<String, Face>> cache = new SoftReference<>(null);
 
     Face of(Occupant who, Affiliation affiliation, Function<Occupant, Face> make) {
+        Map<String, Face> bySession = cache.get();
+        if (bySession == null) {
+            bySession = new HashMap<>();
+            cache = new SoftReference<>(bySession);
+        }
         Face known = bySession.get(who.session());
         if (known != null && known.who.version() == who.version() && known.affiliation == affiliation) {
             return known;
         }
         Face made = make.apply(who);
-        bySession.put(who.session(), made);
+        if (who.presence().length <= MAX_CACHED_PRESENCE_BYTES) {
+            bySession.put(who.session(), made);
+        }
         return made;
     }
 
     void forget(String session) {
-        bySession.remove(session);
+        Map<String, Face> bySession = cache.get();
+        if (bySession != null) {
+            bySession.remove(session);
+        }
     }
 }

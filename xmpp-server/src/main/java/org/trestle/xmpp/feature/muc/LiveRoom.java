@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 import org.trestle.xmpp.jid.BareJid;
@@ -18,7 +19,7 @@ import org.trestle.xmpp.stanza.Message;
 /** A room as this node knows it: written on the thread that applies the log, read by any. */
 final class LiveRoom {
     private static final int CROWD = 50;
-    private static final int MOST_EXPELLED = 1000;
+    private static final int MOST_EXPELLED = 128;
 
     private record People(Map<String, Occupant> byPlace, Map<String, Occupant> bySession) {}
 
@@ -32,6 +33,8 @@ final class LiveRoom {
     private final List<String> words = new ArrayList<>();
 
     private int surplus;
+
+    private volatile @Nullable String destroyNotice;
 
     /** Those who had to go, until they ask to enter again: their clients may not have noticed. */
     private final Set<String> expelled = ConcurrentHashMap.newKeySet();
@@ -55,6 +58,21 @@ final class LiveRoom {
 
     void admit(String session) {
         expelled.remove(session);
+    }
+
+    /** Forgets the expelled sessions that cannot send anything through this node. */
+    void retainExpelled(Predicate<String> known) {
+        expelled.removeIf(known.negate());
+    }
+
+    /** Returns the {@code destroy} element for the occupants that have not yet been removed from a destroyed room. */
+    @Nullable
+    String destroyNotice() {
+        return room == null ? destroyNotice : null;
+    }
+
+    void destroyNotice(String xml) {
+        destroyNotice = xml;
     }
 
     boolean hasExpelled(String session) {
@@ -155,6 +173,9 @@ final class LiveRoom {
     void put(Occupant occupant) {
         Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
         Occupant before = byPlace.put(occupant.place(), occupant);
+        if (before != null) {
+            faces.forget(before.session());
+        }
         if (before != null && occupant.first() && shows(before) != shows(occupant)) {
             turn(occupant);
         }
@@ -214,6 +235,13 @@ final class LiveRoom {
     void forgotten(String place) {
         synchronized (words) {
             words.remove(place);
+        }
+    }
+
+    /** Returns the places of the oldest messages in the history. */
+    List<String> oldest(int count) {
+        synchronized (words) {
+            return List.copyOf(words.subList(0, Math.min(count, words.size())));
         }
     }
 

@@ -9,6 +9,7 @@ import org.trestle.xmpp.feature.Description;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.FeatureSite;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
@@ -44,13 +45,25 @@ public final class MucFeature implements Feature {
         RoomServices services =
                 new RoomServices(cluster.tables(), context.site().domains());
         RoomBook book = new RoomBook(cluster.tables(), timers);
+        FeatureSite site = context.site();
+        RoomTariff tariff = new RoomTariff(cluster.tables(), book, site.priorities());
+        RoomLedger ledger = new RoomLedger(cluster.tables(), book, tariff);
+        RoomQuota quota = new RoomQuota(cluster, book, tariff, ledger, site.registry());
+        book.limits(new RoomLimits(cluster.tables(), book, quota));
+        RoomWriter writer = new RoomWriter(cluster.tables(), quota);
+        RoomCleanup cleanup = new RoomCleanup(site, book, ledger, writer);
         RoomVoice voice = new RoomVoice(
                 book, context.site().endpoints(), context.route(), new RoomPace(timers::nanos, Runnable::run));
         RoomWork work = new RoomWork(
-                cluster.tables(), switchboard, new RoomPace(timers::nanos, cluster.tables()::together), timers);
+                cluster.tables(),
+                switchboard,
+                new RoomPace(timers::nanos, cluster.tables()::together),
+                timers,
+                writer,
+                new RoomBacklog(site.registry()));
         RoomNames names = new RoomNames(cluster.tables());
         RoomEntry entry = new RoomEntry(book, names);
-        rooms = new Rooms(cluster.tables(), book, entry, timers);
+        rooms = new Rooms(writer, book, entry, timers);
         RoomPowers powers = new RoomPowers(book, names);
         Registration registration = new Registration(book, names, powers);
         RoomRequests requests = new RoomRequests(
@@ -80,9 +93,15 @@ public final class MucFeature implements Feature {
                         .toList());
         context.untilClosed(cluster.tables().onSettled(voice::settled));
         context.site().endpoints().trackCommits(session -> lastNumber(book, session));
-        context.untilClosed(book.follow(voice::tell));
-        RoomGuard guard =
-                new RoomGuard(cluster, book, entry, timers, context.site().accounts()::isAnonymous);
+        context.untilClosed(book.follow((live, events) -> {
+            voice.tell(live, events);
+            cleanup.happened(live, events);
+        }));
+        context.untilClosed(ledger.follow());
+        context.untilClosed(quota.follow());
+        context.untilClosed(cleanup::close);
+        quota.onPressure(new RoomShedder(site, book, ledger, quota, entry, writer)::relieve);
+        RoomGuard guard = new RoomGuard(site, book, entry, writer, cleanup);
         context.untilClosed(guard.begin());
         context.untilClosed(services.follow(guard::closed));
     }

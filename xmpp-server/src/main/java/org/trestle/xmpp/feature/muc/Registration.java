@@ -76,6 +76,7 @@ final class Registration {
                     ? powers.affiliate(live, asker, Affiliation.NONE, change -> {}) // his name goes with it
                     : powers.affiliate(live, asker, now, change -> names.forget(change, live.address(), asker));
         }
+        book.limits().requireAccount(asker, "register with a room");
         Element x = query.child("x", DataForm.NAMESPACE);
         DataForm form = Refused.without(
                 x == null ? null : DataForm.read(x), Condition.BAD_REQUEST, "this needs the room's form");

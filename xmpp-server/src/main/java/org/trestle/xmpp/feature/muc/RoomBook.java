@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,6 +21,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
  * The rooms of the cluster: three tables, whose rows it reads and writes, and what this node knows of them. A room's row has its
@@ -35,7 +37,7 @@ final class RoomBook {
 
     private final Tables tables;
     private final Unsaid unsaid;
-    private final RoomLimits limits = new RoomLimits();
+    private volatile @Nullable RoomLimits limits;
     /** What is read at the start and what the log brings take turns. */
     private final ReentrantLock reading = new ReentrantLock();
 
@@ -53,29 +55,22 @@ final class RoomBook {
     /** {@code told} gets the events of each entry, on the thread that applies the log, when the room is as they say. */
     Subscription follow(BiConsumer<LiveRoom, Row> told) {
         List<Subscription> all = List.of(
-                tables.watch(ROOMS, (before, after) -> {
-                    limits.changed(before, after);
-                    room(key(before, after));
-                }),
-                tables.watch(OCCUPANTS, (before, after) -> {
-                    limits.changed(before, after);
-                    occupant(key(before, after));
-                }),
+                tables.watch(ROOMS, (before, after) -> reread(key(before, after))),
+                tables.watch(OCCUPANTS, (before, after) -> occupant(key(before, after))),
                 tables.watch(EVENTS, (before, after) -> {
-                    limits.changed(before, after);
                     words(key(before, after), after != null);
                     if (after != null) {
-                        LiveRoom known = rooms.get(before(after.key()));
+                        LiveRoom known = rooms.get(roomOf(after.key()));
                         told.accept(
                                 known == null // it has ended with this entry
-                                        ? new LiveRoom(BareJid.of(before(after.key())))
+                                        ? new LiveRoom(BareJid.of(roomOf(after.key())))
                                         : known,
                                 after);
                     } else {
                         unsaid.gone(key(before, after));
                     }
                 }));
-        tables.rows(ROOMS).forEach(row -> room(row.key()));
+        tables.rows(ROOMS).forEach(row -> reread(row.key()));
         tables.rows(OCCUPANTS).stream()
                 .sorted(Comparator.comparingLong(Row::version))
                 .forEach(row -> occupant(row.key()));
@@ -95,7 +90,7 @@ final class RoomBook {
         String place = after(key);
         reading.lock();
         try {
-            LiveRoom room = rooms.get(before(key));
+            LiveRoom room = rooms.get(roomOf(key));
             if (room != null && !place.equals(PASSING)) {
                 if (there) {
                     room.kept(place);
@@ -117,13 +112,26 @@ final class RoomBook {
         return row == null ? "" : row.key();
     }
 
-    private static String before(String key) {
+    static boolean holdsRooms(String table) {
+        return table.equals(EVENTS)
+                || table.equals(OCCUPANTS)
+                || table.equals(ROOMS)
+                || table.startsWith(Rooms.BELONGINGS);
+    }
+
+    /** Returns whether a key of {@link #EVENTS} is that of the events which are not kept in the history. */
+    static boolean isPassing(String key) {
+        return key.endsWith("/" + PASSING);
+    }
+
+    /** Returns the address of the room that a key belongs to. */
+    static String roomOf(String key) {
         int slash = key.indexOf('/');
         return slash < 0 ? key : key.substring(0, slash);
     }
 
     /** Takes what the table says now: what is read at the start and what changes may come in any order. */
-    private void room(String key) {
+    private void reread(String key) {
         reading.lock();
         try {
             readRoom(key);
@@ -150,7 +158,7 @@ final class RoomBook {
 
     private void readOccupant(String key) {
         Row row = tables.get(OCCUPANTS, key);
-        LiveRoom live = live(before(key));
+        LiveRoom live = live(roomOf(key));
         String place = after(key);
         Occupant before = live.called(place);
         if (row == null) {
@@ -190,6 +198,23 @@ final class RoomBook {
     LiveRoom at(BareJid address) {
         LiveRoom known = rooms.get(address.toString());
         return known == null ? new LiveRoom(address) : known;
+    }
+
+    @Nullable
+    LiveRoom find(String address) {
+        return rooms.get(address);
+    }
+
+    @Nullable
+    Room room(String address) {
+        LiveRoom live = rooms.get(address);
+        return live == null ? null : live.room();
+    }
+
+    @Nullable
+    Occupant occupant(String address, String session) {
+        LiveRoom live = rooms.get(address);
+        return live == null ? null : live.with(session);
     }
 
     void rules(Function<String, @Nullable RoomRules> byDomain) {
@@ -235,17 +260,13 @@ final class RoomBook {
         return unsaid;
     }
 
-    RoomLimits limits() {
-        return limits;
+    /** The limits read this book, so they are set after it has been created. */
+    void limits(RoomLimits own) {
+        limits = own;
     }
 
-    /** Everything that rooms take. */
-    List<Row> rows() {
-        List<Row> rows = new ArrayList<>(tables.rows(ROOMS));
-        rows.addAll(tables.rows(OCCUPANTS));
-        rows.addAll(tables.rows(EVENTS));
-        rows.addAll(belongings(""));
-        return rows;
+    RoomLimits limits() {
+        return Objects.requireNonNull(limits, "the limits are set before any request arrives");
     }
 
     Collection<LiveRoom> all() {
@@ -258,45 +279,23 @@ final class RoomBook {
         change.put(ROOMS, live.address().toString(), room.encode(), room.version());
     }
 
-    /** With all that was said in it. Its last events go later, when everybody has been told. */
+    /** Ends a room. {@link RoomCleanup} removes those of its rows that do not fit into this change. */
     void delete(Change.Builder change, LiveRoom live, Room room) {
-        change.delete(ROOMS, live.address().toString(), room.version());
-        forgetWords(change, live);
-        belongings(live).forEach(row -> change.delete(row.table(), row.key()));
+        String address = live.address().toString();
+        change.delete(ROOMS, address, room.version());
+        RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
     }
 
-    private void forgetWords(Change.Builder change, LiveRoom live) {
-        for (Row row : tables.rows(EVENTS, live.address() + "/")) {
-            if (!row.key().endsWith("/" + PASSING)) {
-                change.delete(EVENTS, row.key());
-            }
-        }
-    }
-
-    /** {@code more} is written down for a new room, and nothing is left of the last one of this name. */
-    void founded(Change.Builder change, LiveRoom live, Change more) {
-        forgetWords(change, live);
-        for (Row row : belongings(live)) {
-            if (more.ops().stream()
-                    .noneMatch(op -> op.table().equals(row.table()) && op.key().equals(row.key()))) {
-                change.delete(row.table(), row.key());
-            }
-        }
+    /** Writes {@code more} for a new room, and deletes what remains of the previous room at its address. */
+    void founded(Change.Builder change, LiveRoom live, Change more) throws Refused {
+        List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
+        remains.removeIf(row -> more.ops().stream()
+                .anyMatch(op -> op.table().equals(row.table()) && op.key().equals(row.key())));
+        Refused.when(
+                RoomRemoval.deleteRows(change, remains) < remains.size() || live.destroyNotice() != null,
+                Condition.RESOURCE_CONSTRAINT,
+                "the previous room at this address is still being removed; try again");
         more.ops().forEach(op -> change.put(op.table(), op.key(), op.value()));
-    }
-
-    private List<Row> belongings(LiveRoom live) {
-        String room = live.address().toString();
-        return belongings(room).stream()
-                .filter(row -> row.key().equals(room) || row.key().startsWith(room + "/"))
-                .toList();
-    }
-
-    private List<Row> belongings(String prefix) {
-        return tables.names().stream()
-                .filter(table -> table.startsWith(Rooms.BELONGINGS))
-                .flatMap(table -> tables.rows(table, prefix).stream())
-                .toList();
     }
 
     /** {@code version} is that of the row that it takes the place of; {@link Change#ABSENT} for a newcomer. */
@@ -316,13 +315,20 @@ final class RoomBook {
         change.put(EVENTS, live.address() + "/" + PASSING, new Happened(events, origin).encode());
     }
 
-    /** A message that is kept for newcomers as long as there is memory; the oldest one goes for it. */
+    /** Sends a message and adds it to the history in place of the oldest one, if there is memory for it. */
     void say(Change.Builder change, LiveRoom live, Kept said, Origin origin) {
         Room room = live.room();
-        int kept = room == null || limits.isFull() ? 0 : room.config().history();
-        String place = kept == 0 ? PASSING : place();
-        change.put(EVENTS, live.address() + "/" + place, said.encode(origin));
-        live.surplus(kept).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+        byte[] row = said.encode(origin);
+        Occupant sender = live.with(said.said().session());
+        int length = room == null ? 0 : room.config().history();
+        boolean oversized = limits().isHistoryFull(live);
+        boolean keeps = length > 0 && (sender == null || limits().keepsHistory(live, sender, row.length));
+        change.put(EVENTS, live.address() + "/" + (keeps ? place() : PASSING), row);
+        if (oversized) {
+            live.oldest(2).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+        } else if (keeps || length == 0) {
+            live.surplus(length).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+        }
     }
 
     private static String place() {
@@ -348,21 +354,5 @@ final class RoomBook {
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + PASSING) || unheard.contains(row.key()));
         return rows;
-    }
-
-    /** The last events of rooms that are gone, and what was written down for one while it ended. */
-    @Nullable
-    Change leftovers() {
-        Change.Builder change = Change.of();
-        boolean any = false;
-        List<Row> rows = new ArrayList<>(tables.rows(EVENTS));
-        rows.addAll(belongings(""));
-        for (Row row : rows) {
-            if (tables.get(ROOMS, before(row.key())) == null) {
-                change.delete(row.table(), row.key(), row.version());
-                any = true;
-            }
-        }
-        return any ? change.build() : null;
     }
 }

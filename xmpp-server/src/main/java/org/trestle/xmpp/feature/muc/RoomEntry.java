@@ -68,7 +68,6 @@ final class RoomEntry {
 
     private Change enter(LiveRoom live, Presence presence, String session, String nick, @Nullable Element x, long now)
             throws Refused {
-        book.limits().more();
         Jid from = RoomRequests.from(presence);
         Change.Builder change = Change.of();
         RoomRules rules = book.rules(live);
@@ -76,6 +75,7 @@ final class RoomEntry {
         free(live, nick, from);
         Room last = live.room();
         Room before = book.isLeftOver(live) ? null : last;
+        book.limits().checkRooms(live, from, session, before == null);
         List<Integer> codes = List.of();
         Room room;
         if (before == null) {
@@ -90,6 +90,9 @@ final class RoomEntry {
             }
             Change.Builder more = Change.of();
             rules.founded(more, live.address(), now);
+            if (!rules.areMeetings()) {
+                RoomTariff.setCreator(more, live.address(), from);
+            }
             book.founded(change, live, more.build());
             codes = List.of(201);
         } else {
@@ -98,9 +101,6 @@ final class RoomEntry {
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
                 room = room.with(from.bare().toString(), Affiliation.MEMBER); // the password let him in
             }
-        }
-        if (!room.equals(before)) {
-            book.put(change, live, room);
         }
         Occupant namesake = live.called(nick);
         // A client that comes back before its old session is known to have ended takes its place.
@@ -114,6 +114,11 @@ final class RoomEntry {
                 namesake != null && !namesake.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "somebody in this room has this name already");
+        // Rewriting the room's row makes concurrent joins conflict, and the loser checks the limit again.
+        boolean contended = before != null && ghost == null && book.limits().checkOccupants(live, room, from);
+        if (contended || !room.equals(before)) {
+            book.put(change, live, room);
+        }
         boolean first = ghost == null ? namesake == null : ghost.first();
         Role role =
                 namesake == null ? room.affiliation(from).entersAs(room.config().moderated()) : namesake.role();
@@ -282,19 +287,6 @@ final class RoomEntry {
         return heir != null;
     }
 
-    /** Ends a room in which nobody is; null when it is to stay. Whoever comes in meanwhile changes the room, so only one of both counts. */
-    @Nullable
-    Change sweep(LiveRoom live) {
-        Room room = live.room();
-        if (room == null || !book.isLeftOver(live)) {
-            return null;
-        }
-        Change.Builder change = Change.of();
-        book.delete(change, live, room);
-        book.tell(change, live, List.of());
-        return change.build();
-    }
-
     /** All go, and the room with them (XEP-0045 10.9); {@code more} says where to. */
     Change destroy(LiveRoom live, Room room, Element more) {
         Change.Builder change = Change.of();
@@ -303,14 +295,8 @@ final class RoomEntry {
     }
 
     void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
-        List<RoomEvent> events = new ArrayList<>();
-        for (Occupant each : live.occupants()) {
-            book.delete(change, live, each);
-            events.add(
-                    new Went(each, false, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], more.toString()));
-        }
         book.delete(change, live, room);
-        book.tell(change, live, events);
+        RoomRemoval.evict(change, live.address().toString(), live.occupants(), more.toString());
     }
 
     static byte[] subject(String text) {

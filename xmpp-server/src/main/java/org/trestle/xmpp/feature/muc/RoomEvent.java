@@ -112,7 +112,8 @@ sealed interface RoomEvent {
         } else if (event instanceof Went went) {
             out.writeByte(3);
             out.writeUTF(went.who.place());
-            bytes(out, went.who.encode());
+            // Only a kick needs the last presence, in which the listeners look up the display name.
+            bytes(out, (went.codes.contains(307) ? went.who : went.who.with(new byte[0])).encode());
             out.writeBoolean(went.still);
             out.writeUTF(went.affiliation.word());
             codes(out, went.codes);

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.muc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Predicate;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
@@ -12,10 +12,13 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.FeatureSite;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Endpoints;
 
 /**
  * Takes those out of rooms whose session has ended without a word. The node that had the session does it; when that one is lost,
@@ -25,22 +28,30 @@ import org.trestle.xmpp.jid.Jid;
 final class RoomGuard implements Directory.Listener {
     private static final Duration ROUND = Duration.ofSeconds(30);
     private static final int SOON_MILLIS = 200;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+    private static final int MAX_REMOVALS_PER_PASS = 2_000;
 
     private final Cluster cluster;
     private final RoomBook book;
     private final RoomEntry entry;
+    private final RoomWriter writer;
+    private final RoomCleanup cleanup;
     private final Timers timers;
-    private final Predicate<String> anonymous;
+    private final Endpoints endpoints;
+    private final TaskMonitor monitor;
+    private final AtomicBoolean retrying = new AtomicBoolean();
     private volatile Timers.@Nullable Timer next;
     private volatile boolean over;
 
-    /** {@code anonymous}: whether a bare Jid is of somebody without an account, whom nobody meets again once he has gone. */
-    RoomGuard(Cluster cluster, RoomBook book, RoomEntry entry, Timers timers, Predicate<String> anonymous) {
-        this.cluster = cluster;
+    RoomGuard(FeatureSite site, RoomBook book, RoomEntry entry, RoomWriter writer, RoomCleanup cleanup) {
+        this.cluster = site.cluster();
         this.book = book;
         this.entry = entry;
-        this.timers = timers;
-        this.anonymous = anonymous;
+        this.writer = writer;
+        this.cleanup = cleanup;
+        this.timers = site.timers();
+        this.endpoints = site.endpoints();
+        this.monitor = new TaskMonitor("room-occupant-removal", site.registry());
     }
 
     Subscription begin() {
@@ -63,7 +74,7 @@ final class RoomGuard implements Directory.Listener {
             @Override
             public void went(BareJid room, Occupant who, boolean isHere) {
                 if (isHere && book.isLeftOver(book.at(room))) {
-                    timers.after(Duration.ZERO, () -> sweep(book.at(room)));
+                    cleanup.check(room);
                 }
             }
         });
@@ -183,59 +194,50 @@ final class RoomGuard implements Directory.Listener {
     private void take(LiveRoom live, String session, List<Integer> codes, Runnable again) {
         Change change = entry.leave(live, session, new byte[0], codes, Origin.NONE);
         if (change != null && cluster.serving()) {
-            cluster.tables().commit(change).whenComplete((outcome, failed) -> {
-                if (failed == null && !outcome.applied()) {
+            writer.commit(change).whenComplete((outcome, failed) -> {
+                if (failed != null) {
+                    monitor.failed(failed);
+                    lookAgain();
+                } else if (!outcome.applied()) {
                     timers.after(Duration.ofMillis(SOON_MILLIS), again);
                 }
             });
         }
     }
 
-    /** For what nobody was there to see: all nodes had stopped, say. */
+    private void lookAgain() {
+        if (retrying.compareAndSet(false, true)) {
+            timers.after(RETRY_DELAY, () -> {
+                retrying.set(false);
+                if (!over) {
+                    look();
+                }
+            });
+        }
+    }
+
+    /** Finds the occupants whose removal has failed or was never attempted, as after a restart of all nodes. */
     private void look() {
         if (!cluster.serving()) {
             return;
         }
-        book.limits().look(cluster, book.rows());
+        int removals = 0;
         for (LiveRoom live : book.all()) {
+            live.retainExpelled(session ->
+                    endpoints.get(session) != null || endpoints.absent().keeps(session));
+            admitted(live);
             for (Occupant each : live.occupants()) {
-                if (!isHere(each)) {
+                if (!isHere(each) && ++removals <= MAX_REMOVALS_PER_PASS) {
                     take(live, each.session());
                 }
             }
-            forget(live);
-            sweep(live);
         }
-        Change leftovers = book.leftovers();
-        if (leftovers != null) {
-            cluster.tables().commit(leftovers);
+        if (removals == 0) {
+            monitor.succeeded();
+        } else {
+            lookAgain();
         }
-    }
-
-    private void sweep(LiveRoom live) {
-        Change change = entry.sweep(live);
-        if (change != null && cluster.serving()) {
-            cluster.tables().commit(change);
-        }
-    }
-
-    /** What those were to a room who had no account, and have no session any more. */
-    private void forget(LiveRoom live) {
-        Room room = live.room();
-        if (room == null) {
-            return;
-        }
-        Room now = room;
-        for (String each : room.affiliations().keySet()) {
-            if (anonymous.test(each) && cluster.directory().bindings(each).isEmpty()) {
-                now = now.with(each, Affiliation.NONE);
-            }
-        }
-        if (now.affiliations().size() < room.affiliations().size()) {
-            Change.Builder change = Change.of();
-            book.put(change, live, now);
-            cluster.tables().commit(change.build());
-        }
+        cleanup.checkAll();
     }
 
     private boolean isHere(Occupant occupant) {

@@ -5,10 +5,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -44,6 +47,19 @@ final class RoomLetters {
             }
         }
         return letters;
+    }
+
+    /**
+     * Returns a message as the room sends it on behalf of {@code sender}. If that is an anonymous user or a guest, the
+     * message is not stored for an offline recipient (XEP-0334), because it would count against the recipient's quota.
+     */
+    static Message onBehalfOf(Endpoint sender, Message letter) {
+        if (sender.priority() != Priority.ANONYMOUS) {
+            return letter;
+        }
+        Payload content = Muc.with(
+                letter.payload(), Element.of("no-store", "urn:xmpp:hints").build());
+        return new Message(letter.type(), letter.to(), letter.from(), letter.id(), letter.lang(), content);
     }
 
     private static Message notice(LiveRoom live, BareJid to, Affiliation affiliation) {

@@ -1,58 +1,143 @@
 package org.trestle.xmpp.feature.muc;
 
-import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUse;
+import java.util.Objects;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Setting;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/**
- * How much of the replicated state rooms may take: everybody can fill them, and the same part of it holds the settings of operators,
- * which must always have room. Any thread.
- */
+/** The limits on the number and size of single things in rooms. {@link RoomQuota} limits their sum. Thread-safe. */
 final class RoomLimits {
-    /** What one occupant says of himself with his presence. */
     static final int PRESENCE_BYTES = 64 << 10;
+    static final int HISTORY_BYTES = 1 << 20;
 
-    /** One part in so many; while the whole is not known, {@link #USUAL}. */
-    private static final int PART = 20;
+    private static final int DEFAULT_OCCUPANTS = 1_000;
+    private static final int DEFAULT_PERSISTENT_ROOMS = 100;
 
-    private static final long USUAL = 16L << 20;
+    /** Owners and administrators may enter a full room, up to this many beyond the limit (XEP-0045 7.2.9). */
+    private static final int EXTRA_ADMINISTRATORS = 10;
 
-    private static final int ROW = 150;
+    /** With this few places left, joins are serialized so that two nodes cannot give away the same place. */
+    private static final int CONTENDED_PLACES = 8;
 
-    private final AtomicLong bytes = new AtomicLong();
-    private volatile long most = USUAL;
+    private static final int ROOMS_PER_SESSION = 500;
+    private static final int SUBJECT_BYTES = 16 << 10;
 
-    /** A row has changed. */
-    void changed(@Nullable Row before, @Nullable Row after) {
-        bytes.addAndGet(size(after) - size(before));
+    // For anonymous users and guests.
+    private static final int TEMPORARY_ROOMS_PER_SESSION = 50;
+    private static final int TEMPORARY_SUBJECT_BYTES = 4 << 10;
+    private static final int TEMPORARY_AFFILIATIONS = 100;
+
+    private final Tables tables;
+    private final RoomBook book;
+    private final RoomQuota quota;
+
+    RoomLimits(Tables tables, RoomBook book, RoomQuota quota) {
+        this.tables = tables;
+        this.book = book;
+        this.quota = quota;
     }
 
-    private static long size(@Nullable Row row) {
-        return row == null ? 0 : ROW + row.key().length() + (long) row.value().length;
+    static int maxOccupants(Tables tables) {
+        return Objects.requireNonNullElse(Setting.ROOM_OCCUPANTS.get(tables), DEFAULT_OCCUPANTS);
     }
 
-    /** Called now and then: counts anew, and asks how much there is. */
-    void look(Cluster cluster, List<Row> rows) {
-        bytes.set(rows.stream().mapToLong(RoomLimits::size).sum());
-        StateUse state = cluster.status().state();
-        most = state == null || state.limit() == 0 ? USUAL : state.limit() / PART;
+    static int maxPersistentRooms(Tables tables) {
+        return Objects.requireNonNullElse(Setting.PERSISTENT_ROOMS.get(tables), DEFAULT_PERSISTENT_ROOMS);
     }
 
-    boolean isFull() {
-        return bytes.get() > most;
+    /** Returns whether a JID belongs to an anonymous user or a guest. */
+    boolean isTemporary(Jid user) {
+        return quota.isTemporary(user);
     }
 
-    void more() throws Refused {
-        Refused.when(isFull(), Condition.RESOURCE_CONSTRAINT, "the server has no memory left for more people in rooms");
+    /** Refuses a session that is in too many rooms, or whose user has created too many. */
+    void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws Refused {
+        if (quota.isReserved(live, user)) {
+            return;
+        }
+        int max = isTemporary(user) ? TEMPORARY_ROOMS_PER_SESSION : ROOMS_PER_SESSION;
+        quota.refuseIf(
+                book.roomsOf(session).size() >= max,
+                live,
+                user,
+                "this session is already in " + max + " rooms; leave one first");
+        RoomLedger.Usage usage = quota.usage(live, user);
+        quota.refuseIf(
+                creates && usage.rooms() - usage.persistentRooms() >= max,
+                live,
+                user,
+                "you have already created " + max + " temporary rooms; destroy one first");
     }
 
-    /** For what rooms can do without: it must not be the reason why nobody gets in. */
-    void spare() throws Refused {
-        Refused.when(bytes.get() > most / 2, Condition.RESOURCE_CONSTRAINT, "the server has no memory left for this");
+    /**
+     * Refuses a new occupant if the room has reached the server's limit, which counts sessions.
+     *
+     * @return whether the join must conflict with concurrent joins, because it takes one of the last places
+     */
+    boolean checkOccupants(LiveRoom live, Room room, Jid user) throws Refused {
+        if (quota.isReserved(live, user)) {
+            return false;
+        }
+        long max = maxOccupants(tables);
+        RoomRules rules = book.rules(live);
+        boolean temporary = isTemporary(user);
+        if (!rules.areMeetings() && !temporary && room.affiliation(user).atLeast(Affiliation.ADMIN)) {
+            max += EXTRA_ADMINISTRATORS;
+        } else if (temporary && !quota.isChargedToAnonymous(live)) {
+            max -= max / 10; // A tenth of the places in an account's room is kept for accounts.
+        }
+        long present = rules.areMeetings()
+                ? live.occupants().stream()
+                        .filter(each -> !rules.isHelper(each.jid()))
+                        .count()
+                : live.occupants().size();
+        boolean contended = max - present <= CONTENDED_PLACES;
+        // A pending join may already have been applied. Counting it twice must not cost the last places.
+        long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
+        Refused.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
+        return contended;
+    }
+
+    /** Refuses an account that has reached its limit of persistent rooms. */
+    void checkPersistentRooms(LiveRoom live, Jid user) throws Refused {
+        int max = maxPersistentRooms(tables);
+        quota.refuseIf(
+                !quota.isReserved(live, user) && quota.usage(live, user).persistentRooms() >= max,
+                live,
+                user,
+                "an account may have " + max + " persistent rooms; destroy one first");
+    }
+
+    void checkSubject(LiveRoom live, Jid user, byte[] content) throws Refused {
+        int max = isTemporary(user) ? TEMPORARY_SUBJECT_BYTES : SUBJECT_BYTES;
+        quota.refuseIf(content.length > max, live, user, "the subject may have at most " + max + " bytes");
+    }
+
+    /** Keeps anonymous users and guests from filling the affiliation list of a room, even if they administer it. */
+    void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws Refused {
+        int count = after.affiliations().size();
+        quota.refuseIf(
+                count > TEMPORARY_AFFILIATIONS
+                        && count > before.affiliations().size()
+                        && !book.rules(live).areMeetings()
+                        && isTemporary(user),
+                live,
+                user,
+                "without a permanent account you cannot add to a list of " + TEMPORARY_AFFILIATIONS + " affiliations");
+    }
+
+    /** Refuses anonymous users and guests, who may store nothing that could outlive their session. */
+    void requireAccount(Jid user, String action) throws Refused {
+        Refused.when(isTemporary(user), Condition.NOT_ALLOWED, "only users with a permanent account may " + action);
+    }
+
+    boolean keepsHistory(LiveRoom live, Occupant sender, int bytes) {
+        return quota.keepsHistory(live, sender, bytes);
+    }
+
+    boolean isHistoryFull(LiveRoom live) {
+        return quota.historyBytes(live) > HISTORY_BYTES;
     }
 
     static void affiliations(int count) throws Refused {

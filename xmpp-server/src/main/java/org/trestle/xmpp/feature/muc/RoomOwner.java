@@ -74,12 +74,24 @@ final class RoomOwner {
         if (rules.areMeetings()) {
             now = now.with(now.config().ofMeeting()).with(Privacy.DEFAULT);
         }
+        if (now.config().persistent()
+                && !room.config().persistent()
+                && book.limits().isTemporary(asker)) {
+            // Some clients ask for persistence in every room that they create, so the rest of the form is still
+            // applied.
+            now = RoomUpdate.temporary(now);
+        }
+        book.limits().checkAffiliations(live, asker, room, now);
         afterwards.addAll(letters.affiliations(live, room, now, asker));
         return configure(live, room, now, asker);
     }
 
-    private Change configure(LiveRoom live, Room before, Room now, Jid by) {
+    private Change configure(LiveRoom live, Room before, Room now, Jid by) throws Refused {
         Change.Builder change = Change.of();
+        if (now.config().persistent() && !before.config().persistent()) {
+            book.limits().checkPersistentRooms(live, by);
+            RoomTariff.setCreator(change, live.address(), by);
+        }
         book.put(change, live, now);
         List<RoomEvent> events = new ArrayList<>();
         List<Integer> codes = new ArrayList<>(List.of(104));

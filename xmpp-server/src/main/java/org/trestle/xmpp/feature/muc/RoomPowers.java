@@ -144,6 +144,7 @@ final class RoomPowers {
                 edit.role(own, whom, to, why);
             }
         }
+        book.limits().checkAffiliations(live, asker, room, edit.room);
         afterwards.addAll(letters.affiliations(live, room, edit.room, asker));
         return edit.change();
     }

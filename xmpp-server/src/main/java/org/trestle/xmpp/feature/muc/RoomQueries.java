@@ -133,7 +133,7 @@ final class RoomQueries {
                     return decision.decide(afterwards);
                 },
                 () -> {
-                    afterwards.forEach(each -> switchboard.route(each, null));
+                    afterwards.forEach(each -> switchboard.route(RoomLetters.onBehalfOf(sender, each), null));
                     answer(iq, sender);
                 });
     }

@@ -123,9 +123,9 @@ public final class RoomQuery {
         return all.ops().size() == 1 ? null : all;
     }
 
-    /** Refuses when what is left of the memory of rooms is needed for people. */
-    public void needsMemory() throws Refused {
-        book.limits().spare();
+    /** Refuses anonymous users and guests; {@code action} completes "only users with a permanent account may". */
+    public void requireAccount(String action) throws Refused {
+        book.limits().requireAccount(asker(), action);
     }
 
     /** With this change all read again what the room says of itself (status 104). */

@@ -85,6 +85,7 @@ final class RoomRequests {
             return; // this server's own word that somebody is gone: his session ends by itself
         }
         try {
+            work.admit(stanza, sender);
             if (stanza instanceof Presence presence) {
                 presence(
                         new Presence(
@@ -252,6 +253,6 @@ final class RoomRequests {
                             "a message to all in a room is of type groupchat");
                     return talk.invite(live, message, x, sender.id(), afterwards);
                 },
-                () -> afterwards.forEach(each -> switchboard.route(each, null)));
+                () -> afterwards.forEach(each -> switchboard.route(RoomLetters.onBehalfOf(sender, each), null)));
     }
 }

@@ -62,6 +62,7 @@ final class RoomTalk {
                     sender.role() != Role.MODERATOR && !room.config().subjects(),
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
+            book.limits().checkSubject(live, sender.jid(), content);
             book.put(change, live, sender, sender.version()); // only while he is what he is now
             byte[] later = Muc.with(content, OccupantIds.element(said.occupant()), Muc.delay(live.address(), now))
                     .bytes();
@@ -162,7 +163,9 @@ final class RoomTalk {
         Change.Builder change = Change.of();
         if (more) {
             RoomLimits.affiliations(room.affiliations().size() + members.size());
-            book.put(change, live, room.with(members, Affiliation.MEMBER));
+            Room now = room.with(members, Affiliation.MEMBER);
+            book.limits().checkAffiliations(live, from, room, now);
+            book.put(change, live, now);
         }
         if (!said.isEmpty()) {
             book.tell(change, live, said);

@@ -47,14 +47,29 @@ final class RoomWork {
     private final Switchboard switchboard;
     private final RoomPace pace;
     private final Timers timers;
+    private final RoomWriter writer;
+    private final RoomBacklog backlog;
     private final Map<String, CompletableFuture<Void>> turns = new ConcurrentHashMap<>();
     private final AtomicInteger underWay = new AtomicInteger();
 
-    RoomWork(Tables tables, Switchboard switchboard, RoomPace pace, Timers timers) {
+    RoomWork(
+            Tables tables,
+            Switchboard switchboard,
+            RoomPace pace,
+            Timers timers,
+            RoomWriter writer,
+            RoomBacklog backlog) {
+        this.writer = writer;
+        this.backlog = backlog;
         this.tables = tables;
         this.switchboard = switchboard;
         this.pace = pace;
         this.timers = timers;
+    }
+
+    /** Refuses a stanza if too many are waiting already. */
+    void admit(Stanza stanza, Endpoint sender) throws Refused {
+        backlog.admit(stanza, sender);
     }
 
     /** Does this behind what the sender asked for before; {@code done} runs when it is there. */
@@ -100,7 +115,7 @@ final class RoomWork {
 
     private void inTurn(Stanza stanza, Endpoint sender, Decision decision, Runnable done, Way way) {
         CompletableFuture<Void> over = new CompletableFuture<>();
-        sender.until(over);
+        backlog.track(stanza, sender, over);
         Runnable thenOver = () -> {
             done.run();
             over.complete(null);
@@ -134,7 +149,7 @@ final class RoomWork {
         CompletionStage<Tables.Outcome> written;
         pace.finish(sender.loop());
         try {
-            written = write(decision, change -> sender.commit(tables, change));
+            written = write(sender, decision, change -> writer.committed(change, sender.commit(tables, change)));
         } catch (Refused refused) {
             if (number == 1) {
                 catchUp(stanza, sender, decision, done, over);
@@ -167,11 +182,11 @@ final class RoomWork {
     }
 
     /** Null when nothing is to be changed. */
-    private static @Nullable CompletionStage<Tables.Outcome> write(
-            Decision decision, Function<Change, CompletionStage<Tables.Outcome>> way) throws Refused {
+    private @Nullable CompletionStage<Tables.Outcome> write(
+            Endpoint sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> way) throws Refused {
         try {
             Change change = decision.decide();
-            return change == null ? null : way.apply(change);
+            return change == null ? null : writer.admit(change, sender.priority(), sender.id(), way);
         } catch (IllegalArgumentException | UncheckedIOException tooLong) {
             throw tooLong();
         }
@@ -186,7 +201,7 @@ final class RoomWork {
         CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
         pace.add(sender.loop(), () -> {
             try {
-                sender.commit(tables, change).whenComplete((outcome, failed) -> {
+                writer.committed(change, sender.commit(tables, change)).whenComplete((outcome, failed) -> {
                     if (failed == null) {
                         written.complete(outcome);
                     } else {
@@ -205,13 +220,13 @@ final class RoomWork {
     void say(Stanza stanza, Endpoint sender, boolean toCrowd, Decision decision) {
         if (turns.containsKey(sender.id())) {
             CompletableFuture<Void> said = new CompletableFuture<>();
-            sender.until(said);
+            backlog.track(stanza, sender, said);
             inTurn(sender, () -> {
                 saying(stanza, sender, toCrowd, decision).whenComplete((done, failed) -> said.complete(null));
                 return CompletableFuture.completedFuture(null);
             });
         } else {
-            sender.until(saying(stanza, sender, toCrowd, decision));
+            backlog.track(stanza, sender, saying(stanza, sender, toCrowd, decision));
         }
     }
 
@@ -227,7 +242,7 @@ final class RoomWork {
             return;
         }
         CompletableFuture<Void> taken = new CompletableFuture<>();
-        sender.until(taken);
+        backlog.track(stanza, sender, taken);
         inTurn(sender, () -> {
             try {
                 if (!sender.willResend()) {
@@ -244,7 +259,7 @@ final class RoomWork {
     private CompletionStage<?> saying(Stanza stanza, Endpoint sender, boolean toCrowd, Decision decision) {
         CompletionStage<Tables.Outcome> written;
         try {
-            written = write(decision, change -> commit(change, sender, toCrowd));
+            written = write(sender, decision, change -> commit(change, sender, toCrowd));
         } catch (Refused refused) {
             refuse(stanza, sender, refused);
             return NOTHING;

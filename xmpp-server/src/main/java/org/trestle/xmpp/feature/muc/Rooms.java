@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.RoomEvent.Reconfigured;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
@@ -29,13 +29,22 @@ public final class Rooms {
 
     private static final int ATTEMPTS = 20;
 
-    private final Tables tables;
+    /** The outcome of a change that a service makes. */
+    public enum Result {
+        APPLIED,
+        /** Another change came first; decide again. */
+        CONFLICT,
+        /** The room or its pool has no memory left. */
+        REFUSED
+    }
+
+    private final RoomWriter writer;
     private final RoomBook book;
     private final RoomEntry entry;
     private final Timers timers;
 
-    Rooms(Tables tables, RoomBook book, RoomEntry entry, Timers timers) {
-        this.tables = tables;
+    Rooms(RoomWriter writer, RoomBook book, RoomEntry entry, Timers timers) {
+        this.writer = writer;
         this.book = book;
         this.entry = entry;
         this.timers = timers;
@@ -52,11 +61,6 @@ public final class Rooms {
 
     public void extend(RoomExtension extension) {
         book.extend(extension);
-    }
-
-    /** The rows of this table of {@link #BELONGINGS} are large: they count towards what rooms may take at once, not only now and then. */
-    public Subscription count(String table) {
-        return tables.watch(table, book.limits()::changed);
     }
 
     // What there is.
@@ -173,7 +177,7 @@ public final class Rooms {
 
     /** All go, and the room with them; {@code instead}: where to. */
     public CompletionStage<Boolean> end(BareJid room, @Nullable String reason, @Nullable BareJid instead) {
-        Element told = destroyed(reason, instead);
+        Element told = RoomRemoval.notice(reason, instead);
         return commit(
                 () -> {
                     LiveRoom live = book.at(room);
@@ -188,17 +192,8 @@ public final class Rooms {
         LiveRoom live = book.at(room);
         Room known = live.room();
         if (known != null) {
-            entry.destroy(change, live, known, destroyed(reason, instead));
+            entry.destroy(change, live, known, RoomRemoval.notice(reason, instead));
         }
-    }
-
-    private static Element destroyed(@Nullable String reason, @Nullable BareJid instead) {
-        Element.Builder more =
-                Element.of("destroy", Muc.USER).attribute("jid", instead == null ? null : instead.toString());
-        if (reason != null) {
-            more.child("reason", reason);
-        }
-        return more.build();
     }
 
     private interface Edit {
@@ -231,9 +226,19 @@ public final class Rooms {
         if (change == null) {
             return CompletableFuture.completedFuture(false);
         }
-        return tables.commit(change)
-                .thenCompose(outcome -> outcome.applied() || number == ATTEMPTS
-                        ? CompletableFuture.completedFuture(outcome.applied())
+        return commit(change)
+                .thenCompose(result -> result != Result.CONFLICT || number == ATTEMPTS
+                        ? CompletableFuture.completedFuture(result == Result.APPLIED)
                         : commit(decision, number + 1));
+    }
+
+    /** Commits a change of {@link #BELONGINGS}. It counts as anonymous, because any participant may have caused it. */
+    public CompletionStage<Result> commit(Change change) {
+        try {
+            return writer.admit(change, Priority.ANONYMOUS, null, writer::commit)
+                    .thenApply(outcome -> outcome.applied() ? Result.APPLIED : Result.CONFLICT);
+        } catch (Refused noMemory) {
+            return CompletableFuture.completedFuture(Result.REFUSED);
+        }
     }
 }

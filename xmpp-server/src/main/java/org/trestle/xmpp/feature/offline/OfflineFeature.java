@@ -8,12 +8,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureSite;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.session.Switchboard;
@@ -61,7 +64,7 @@ public final class OfflineFeature implements Feature {
     public void install(FeatureContext context) {
         FeatureSite site = context.site();
         MeterRegistry registry = site.registry();
-        OfflineStore store = new OfflineStore(site.cluster().tables(), limits, registry);
+        OfflineStore store = new OfflineStore(site.cluster().tables(), limits, site.accounts()::isTemporary, registry);
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", Scope.SERVER);
         context.unreceived((message, account, sender) -> take(context, store, message, account, sender));
@@ -95,7 +98,8 @@ public final class OfflineFeature implements Feature {
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,
                 id(context.site(), message, account),
-                new OfflineMessage(message, context.site().timers().now(), dated),
+                new OfflineMessage(
+                        message, context.site().timers().now(), dated, isRestricted(context.site(), message)),
                 sender);
         if (kept == null) {
             return false;
@@ -117,6 +121,17 @@ public final class OfflineFeature implements Feature {
             }
         });
         return true;
+    }
+
+    /**
+     * Returns whether the sender is an anonymous user, a guest, or an occupant of a room, who may be either. A room itself
+     * is trusted, because it marks what it sends on behalf of such users as not to be stored.
+     */
+    private static boolean isRestricted(FeatureSite site, Message message) {
+        Jid from = message.from();
+        return from != null
+                && (from instanceof FullJid || site.domains().test(from.domain()))
+                && site.priorities().of(from) == Priority.ANONYMOUS;
     }
 
     /**

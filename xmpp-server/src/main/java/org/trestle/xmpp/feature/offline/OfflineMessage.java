@@ -19,16 +19,30 @@ import org.trestle.xmpp.xml.XmlWriter;
  *
  * @param since when it was stored
  * @param dated whether it says itself since when it is on its way, because it comes from a session that ended
+ * @param restricted whether its sender may be anonymous or a guest, so that it is charged to a separate, smaller quota
  */
-record OfflineMessage(Message message, Instant since, boolean dated) {
+record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int CHAT = 1;
     private static final int DATED = 2;
+    /** Earlier releases ignore this flag. */
+    private static final int RESTRICTED = 4;
+
+    OfflineMessage(Message message, Instant since, boolean dated) {
+        this(message, since, dated, false);
+    }
+
+    /** Reads only the flags of an encoded message, which follow the version of the format. */
+    static boolean isRestricted(byte[] value) {
+        return value.length > 1 && (value[1] & RESTRICTED) != 0;
+    }
 
     /** One byte of flags, the time in ms, the texts of to, from, id and language, and the content. */
     byte[] encode() {
         return FORMAT.write(out -> {
-            out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0) | (dated ? DATED : 0));
+            out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0)
+                    | (dated ? DATED : 0)
+                    | (restricted ? RESTRICTED : 0));
             out.writeLong(since.toEpochMilli());
             text(out, message.to());
             text(out, message.from());
@@ -62,7 +76,7 @@ record OfflineMessage(Message message, Instant since, boolean dated) {
         Jid to = jid(text(in));
         Jid from = jid(text(in));
         Message message = new Message(type, to, from, text(in), text(in), Payload.of(in.readAllBytes()));
-        return new OfflineMessage(message, since, (flags & DATED) != 0);
+        return new OfflineMessage(message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0);
     }
 
     private static @Nullable String text(DataInputStream in) throws IOException {

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
@@ -20,6 +21,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
@@ -31,12 +34,20 @@ import org.trestle.xmpp.session.Source;
 final class OfflineStore {
     static final String TABLE = Accounts.BELONGINGS + "offline";
 
+    private static final int ROW_OVERHEAD_BYTES = 300;
+
     /** Of one account, the messages under way to the cluster. */
     private record UnderWay(int messages, long bytes) {
         UnderWay plus(int more, long moreBytes) {
             return new UnderWay(messages + more, bytes + moreBytes);
         }
     }
+
+    /** Each account has one quota for messages from anonymous users and guests, and one for all others. */
+    private record Quota(String account, boolean restricted) {}
+
+    /** @param temporary whether the sender or the recipient is an anonymous user or a guest */
+    private record Size(int bytes, boolean temporary) {}
 
     private static final UnderWay NOTHING = new UnderWay(0, 0);
 
@@ -50,19 +61,27 @@ final class OfflineStore {
 
     private final Tables tables;
     private final OfflineLimits limits;
-    private final Map<String, UnderWay> underWay = new ConcurrentHashMap<>();
+    private final Map<Quota, UnderWay> underWay = new ConcurrentHashMap<>();
     private final AtomicLong underWayBytes = new AtomicLong();
     // The sizes of all rows that this node knows, for their sum.
-    private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
+    private final Map<String, Size> sizes = new ConcurrentHashMap<>();
     private final AtomicLong total = new AtomicLong();
+    /** The bytes of stored messages, and of those in flight, that involve an anonymous user or a guest. */
+    private final AtomicLong temporaryBytes = new AtomicLong();
+
+    private final Predicate<String> isGuest;
     private final Counter stored;
     private final Counter refused;
+    private final Counter temporaryRefusals;
 
-    OfflineStore(Tables tables, OfflineLimits limits, MeterRegistry registry) {
+    OfflineStore(Tables tables, OfflineLimits limits, Predicate<String> isGuest, MeterRegistry registry) {
+        this.isGuest = isGuest;
         this.tables = tables;
         this.limits = limits;
         this.stored = registry.counter("xmpp.offline.stored");
         this.refused = registry.counter("xmpp.offline.refused");
+        this.temporaryRefusals =
+                Budget.observe(Resource.OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
     }
 
     /** Follows the table; {@code added} is told the account of each new message, on the thread that applies the log. */
@@ -88,10 +107,31 @@ final class OfflineStore {
     private void measure(String key) {
         sizes.compute(key, (same, old) -> {
             Row row = tables.get(TABLE, key);
-            Integer size = row == null ? null : Integer.valueOf(row.value().length);
-            total.addAndGet((size == null ? 0 : size) - (old == null ? 0 : old));
+            Size size = row == null ? null : size(account(key), row.value());
+            count(size, 1);
+            count(old, -1);
             return size;
         });
+    }
+
+    private Size size(String account, byte[] value) {
+        return new Size(value.length, OfflineMessage.isRestricted(value) || isGuest.test(account));
+    }
+
+    private void count(@Nullable Size size, int sign) {
+        if (size != null) {
+            total.addAndGet((long) sign * size.bytes());
+            temporaryBytes.addAndGet(sign * temporaryCharge(size));
+        }
+    }
+
+    private static long temporaryCharge(Size size) {
+        return size.temporary() ? (long) size.bytes() + ROW_OVERHEAD_BYTES : 0;
+    }
+
+    private long temporaryLimit() {
+        long share = tables.use(Resource.STATE_MESSAGES).limit();
+        return (share == 0 ? limits.total() : Math.min(share, limits.total())) / 100 * OfflineLimits.RESTRICTED_PERCENT;
     }
 
     /** Bytes that are kept for all accounts. */
@@ -122,9 +162,14 @@ final class OfflineStore {
     @Nullable
     CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage message, @Nullable Source sender) {
         byte[] value = message.encode();
-        Room room = reserve(account.toString(), value.length);
+        Quota quota = new Quota(account.toString(), message.restricted());
+        Size size = size(quota.account(), value);
+        Room room = reserve(quota, size);
         if (room != Room.YES) {
             refused.increment();
+            if (room == Room.SERVER_FULL && size.temporary()) {
+                temporaryRefusals.increment();
+            }
             return switch (room) {
                 case SERVER_FULL ->
                     CompletableFuture.failedFuture(new StateFullException(
@@ -139,38 +184,45 @@ final class OfflineStore {
                 Change.of().put(TABLE, account + "/" + id, value, Change.ABSENT).build();
         return (sender instanceof Endpoint endpoint ? endpoint.commit(tables, change) : tables.commit(change))
                 .whenComplete((outcome, failed) -> {
-                    release(account.toString(), value.length);
+                    release(quota, size);
                     if (failed == null && outcome.applied()) {
                         stored.increment();
                     }
                 });
     }
 
-    private Room reserve(String account, int bytes) {
-        UnderWay now = underWay.compute(account, (same, before) -> (before == null ? NOTHING : before).plus(1, bytes));
+    private Room reserve(Quota quota, Size size) {
+        int bytes = size.bytes();
+        long temporary = temporaryBytes.addAndGet(temporaryCharge(size));
+        UnderWay now = underWay.compute(quota, (same, before) -> (before == null ? NOTHING : before).plus(1, bytes));
         long allUnderWay = underWayBytes.addAndGet(bytes);
-        List<Row> rows = tables.rows(TABLE, account + '/');
+        List<Row> rows = new ArrayList<>(tables.rows(TABLE, quota.account() + '/'));
+        rows.removeIf(row -> OfflineMessage.isRestricted(row.value()) != quota.restricted());
+        int maxMessages = quota.restricted() ? OfflineLimits.RESTRICTED_MESSAGES : limits.messages();
+        int maxBytes = quota.restricted() ? OfflineLimits.RESTRICTED_BYTES : limits.bytes();
         long kept = 0;
         for (Row row : rows) {
             kept += row.value().length;
         }
         Room room = Room.YES;
-        if (rows.size() + now.messages > limits.messages() || kept + now.bytes > limits.bytes()) {
+        if (rows.size() + now.messages > maxMessages || kept + now.bytes > maxBytes) {
             room = Room.ACCOUNT_FULL;
-        } else if (total.get() + allUnderWay > limits.total()) {
+        } else if (total.get() + allUnderWay > limits.total() || (size.temporary() && temporary > temporaryLimit())) {
             room = Room.SERVER_FULL;
         } else if (allUnderWay > limits.underWay()) {
             room = Room.BUSY;
         }
         if (room != Room.YES) {
-            release(account, bytes);
+            release(quota, size);
         }
         return room;
     }
 
-    private void release(String account, int bytes) {
+    private void release(Quota quota, Size size) {
+        int bytes = size.bytes();
+        temporaryBytes.addAndGet(-temporaryCharge(size));
         underWayBytes.addAndGet(-bytes);
-        underWay.computeIfPresent(account, (same, before) -> {
+        underWay.computeIfPresent(quota, (same, before) -> {
             UnderWay rest = before.plus(-1, -bytes);
             return rest.messages == 0 ? null : rest;
         });

@@ -11,6 +11,8 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
@@ -221,6 +223,13 @@ public final class RegisterFeature implements Feature {
             }
             if (site.accounts().exists(jid)) {
                 return done(refusal(request, StanzaError.of(Condition.CONFLICT, "this name is taken")));
+            }
+            if (!site.cluster().tables().admits(Resource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
+                return done(refusal(
+                        request,
+                        StanzaError.of(
+                                Condition.RESOURCE_CONSTRAINT,
+                                "the server has no memory left for new accounts; ask its operator")));
             }
             if (!rate.allows(peer)) {
                 site.registry()

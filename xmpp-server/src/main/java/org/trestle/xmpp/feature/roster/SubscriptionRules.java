@@ -122,7 +122,7 @@ final class SubscriptionRules implements PresenceRules {
         }
         BareJid other = isAccount(to) ? (BareJid) to : null;
         Presence stamped = sent.withFrom(account);
-        if (accounts.isAnonymous(account.toString())) {
+        if (accounts.isTemporary(account.toString())) {
             refuse(session, stamped, AccountsOnly.REFUSAL);
             return;
         }

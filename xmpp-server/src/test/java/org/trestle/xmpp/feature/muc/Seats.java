@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.muc;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
@@ -9,6 +10,20 @@ import org.trestle.xmpp.jid.Jid;
 /** Puts people into rooms without a server. */
 public final class Seats {
     private Seats() {}
+
+    /** Writes a persistent room as an earlier release did, without a creator. */
+    public static void persistentRoom(Tables tables, BareJid address, Map<String, Affiliation> affiliations) {
+        RoomConfig config = new RoomConfig("", "", "", true, true, false, false, false, true, false, "", 0, 20);
+        Room room = new Room(config, Privacy.DEFAULT, affiliations, false, "salt", null, Change.ABSENT);
+        tables.commit(Change.of()
+                .put(RoomBook.ROOMS, address.toString(), room.encode())
+                .build());
+    }
+
+    /** Returns an event row without events. */
+    public static byte[] noEvents() {
+        return RoomWriter.NO_EVENTS.clone();
+    }
 
     public static void take(Tables tables, BareJid room, String nick, Jid who, String presence) {
         Occupant occupant = new Occupant(

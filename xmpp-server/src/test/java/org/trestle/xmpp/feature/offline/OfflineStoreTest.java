@@ -30,7 +30,7 @@ final class OfflineStoreTest {
 
     private OfflineStore store(int ofAccount, int ofAll, int underWay) {
         OfflineLimits limits = new OfflineLimits(100, ofAccount, ofAll, underWay);
-        OfflineStore store = new OfflineStore(new LocalTables(), limits, meters);
+        OfflineStore store = new OfflineStore(new LocalTables(), limits, account -> false, meters);
         store.follow(account -> {});
         return store;
     }

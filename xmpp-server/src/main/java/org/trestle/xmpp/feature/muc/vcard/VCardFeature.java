@@ -23,7 +23,6 @@ public final class VCardFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        context.untilClosed(muc.rooms().count(VCards.TABLE));
         muc.rooms().extend(new VCards(context.site().cluster().tables()));
     }
 

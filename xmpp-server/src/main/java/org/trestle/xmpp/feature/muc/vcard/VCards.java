@@ -86,7 +86,7 @@ record VCards(Tables tables) implements RoomExtension {
         if (query.request().children().isEmpty()) {
             change.delete(TABLE, query.room().toString());
         } else {
-            query.needsMemory();
+            query.requireAccount("set the vCard of a room");
             change.put(TABLE, query.room().toString(), encode(query.request()));
         }
         query.reconfigured(change);

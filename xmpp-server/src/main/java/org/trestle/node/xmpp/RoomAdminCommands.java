@@ -1,0 +1,274 @@
+package org.trestle.node.xmpp;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.auth.Obstacle;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Done;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Freshness;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.Verb;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.muc.Occupant;
+import org.trestle.xmpp.feature.muc.RoomDirectory;
+import org.trestle.xmpp.feature.muc.RoomDirectory.Details;
+import org.trestle.xmpp.feature.muc.RoomDirectory.Member;
+import org.trestle.xmpp.feature.muc.RoomDirectory.Part;
+import org.trestle.xmpp.feature.muc.RoomDirectory.Summary;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Setting;
+
+/** {@code xmpp room …}: lists, inspects and destroys single rooms, and sets their limits. */
+public final class RoomAdminCommands {
+    private static final int DEFAULT_PAGE_ROOMS = 50;
+    private static final int MAX_PAGE_ROOMS = 10_000;
+    private static final int MAX_LIMIT = 1_000_000;
+    private static final int MAX_REASON_CHARS = 1_000;
+    private static final int MAX_CONFLICTS = 100;
+
+    private record Page(List<Summary> rooms, int offset, int total) {}
+
+    private record Limits(int occupants, int persistentRooms) {}
+
+    private static final Fields<Summary> SUMMARY = Fields.<Summary>of()
+            .with("room", Schema.TEXT, Summary::address)
+            .with("bytes", Schema.NUMBER, Summary::bytes)
+            .with("occupants", Schema.NUMBER, room -> (long) room.occupants())
+            .with("persistent", Schema.FLAG, Summary::persistent)
+            .optional("creator", Schema.TEXT, Summary::creator);
+
+    private static final Fields<Page> PAGE = Fields.<Page>of()
+            .with("rooms", Schema.list(SUMMARY), Page::rooms)
+            .with("offset", Schema.NUMBER, page -> (long) page.offset())
+            .with("total", Schema.NUMBER, page -> (long) page.total())
+            .said(RoomAdminCommands::text);
+
+    private static final Fields<Part> PART = Fields.<Part>of()
+            .with("table", Schema.TEXT, Part::table)
+            .with("rows", Schema.NUMBER, part -> (long) part.rows())
+            .with("bytes", Schema.NUMBER, Part::bytes);
+
+    private static final Fields<Member> MEMBER = Fields.<Member>of()
+            .with("jid", Schema.TEXT, Member::jid)
+            .with("affiliation", Schema.TEXT, Member::affiliation);
+
+    private static final Fields<Occupant> OCCUPANT = Fields.<Occupant>of()
+            .with("nickname", Schema.TEXT, Occupant::nick)
+            .with("jid", Schema.TEXT, occupant -> occupant.jid().toString())
+            .with("role", Schema.TEXT, occupant -> occupant.role().word())
+            .with("presenceBytes", Schema.NUMBER, occupant -> (long) occupant.presence().length);
+
+    private static final Fields<Details> DETAILS = Fields.<Details>of()
+            .with("room", Schema.TEXT, room -> room.summary().address())
+            .with("name", Schema.TEXT, Details::name)
+            .with("bytes", Schema.NUMBER, room -> room.summary().bytes())
+            .with("persistent", Schema.FLAG, room -> room.summary().persistent())
+            .optional("creator", Schema.TEXT, room -> room.summary().creator())
+            .with("public", Schema.FLAG, Details::listed)
+            .with("membersOnly", Schema.FLAG, Details::membersOnly)
+            .with("passwordProtected", Schema.FLAG, Details::passwordProtected)
+            .with("maxOccupants", Schema.NUMBER, room -> (long) room.maxOccupants())
+            .with("storage", Schema.list(PART), Details::parts)
+            .with("affiliations", Schema.list(MEMBER), Details::affiliations)
+            .with("occupants", Schema.list(OCCUPANT), Details::occupants)
+            .said(RoomAdminCommands::text);
+
+    private static final Fields<Limits> LIMITS = Fields.<Limits>of()
+            .with("Occupants per room", "occupants", Schema.NUMBER, limits -> (long) limits.occupants())
+            .with("Persistent rooms per account", "persistentRooms", Schema.NUMBER, limits ->
+                    (long) limits.persistentRooms());
+
+    private final Cluster cluster;
+
+    public RoomAdminCommands(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    public List<Verb<?>> verbs() {
+        return List.of(
+                Verb.look(
+                        "xmpp room list",
+                        "[<domain>] [--creator JID] [--limit COUNT] [--offset COUNT]",
+                        "lists rooms, the largest first",
+                        PAGE,
+                        this::list),
+                // Real JIDs of occupants are shown only to operators who may change the server.
+                Verb.change(
+                        "xmpp room show",
+                        "<room>",
+                        "shows the settings, size, affiliations and occupants of a room",
+                        DETAILS,
+                        this::show),
+                Verb.change(
+                        "xmpp room destroy",
+                        "<room> [--reason TEXT]",
+                        "removes all occupants from a room and deletes it with its history",
+                        this::destroy),
+                Verb.look("xmpp room limits", "", "shows the limits of rooms that can be set", LIMITS, this::limits),
+                Verb.change(
+                        "xmpp room max_occupants",
+                        "<count>|default",
+                        "sets how many occupants a room may have",
+                        request -> set(request, Setting.ROOM_OCCUPANTS, 1)),
+                Verb.change(
+                        "xmpp room max_persistent",
+                        "<count>|default",
+                        "sets how many persistent rooms an account may have",
+                        request -> set(request, Setting.PERSISTENT_ROOMS, 0)));
+    }
+
+    private RoomDirectory directory() {
+        return new RoomDirectory(cluster.tables());
+    }
+
+    private Page list(Request request) throws ConsoleException {
+        String domain = request.argumentOrNull(0);
+        String creator = request.option("--creator");
+        int limit = option(request, "--limit", DEFAULT_PAGE_ROOMS, 1, MAX_PAGE_ROOMS);
+        int offset = option(request, "--offset", 0, 0, Integer.MAX_VALUE);
+        Freshness.await(cluster, request);
+        List<Summary> rooms =
+                new ArrayList<>(directory().list(domain == null ? null : DomainCommands.canonical(domain)));
+        if (creator != null) {
+            String wanted =
+                    bareJid(creator, "a user, such as alice@example.com").toString();
+            rooms.removeIf(room -> !wanted.equals(room.creator()));
+        }
+        return new Page(rooms.stream().skip(offset).limit(limit).toList(), offset, rooms.size());
+    }
+
+    private Details show(Request request) throws ConsoleException {
+        BareJid room = room(request);
+        Freshness.await(cluster, request);
+        Details details = directory().describe(room);
+        if (details == null) {
+            throw missing(room);
+        }
+        return details;
+    }
+
+    private Done destroy(Request request) throws ConsoleException {
+        BareJid room = room(request);
+        String reason = request.option("--reason");
+        if (reason != null && reason.length() > MAX_REASON_CHARS) {
+            throw new ConsoleException("--reason may have at most " + MAX_REASON_CHARS + " characters");
+        }
+        Await.done(cluster.tables().barrier(), Await.CHANGE);
+        String identity = directory().identity(room);
+        if (identity == null) {
+            throw missing(room);
+        }
+        int conflicts = 0;
+        while (true) {
+            Change step = directory().nextDestructionStep(room, identity, reason);
+            if (step == null) {
+                Await.everywhere(cluster);
+                return Done.of("the room " + room + " was destroyed");
+            }
+            if (!Await.done(cluster.tables().commit(step), Await.CHANGE).applied() && ++conflicts > MAX_CONFLICTS) {
+                throw new ConsoleException(
+                        Obstacle.BUSY, "the room " + room + " kept changing while it was being destroyed; try again");
+            }
+        }
+    }
+
+    private Limits limits(Request request) {
+        Freshness.await(cluster, request);
+        return new Limits(directory().maxOccupants(), directory().maxPersistentRooms());
+    }
+
+    private Done set(Request request, Setting<Integer> setting, int min) throws ConsoleException {
+        String text = request.argument(0);
+        Integer count =
+                text.equalsIgnoreCase("default") ? null : Integer.valueOf(number("the limit", text, min, MAX_LIMIT));
+        Await.everywhere(cluster, setting.set(cluster.tables(), count));
+        return Done.of(
+                setting.equals(Setting.ROOM_OCCUPANTS)
+                        ? "a room may have " + count(directory().maxOccupants(), "occupant") + "; nobody is removed"
+                        : "an account may have " + count(directory().maxPersistentRooms(), "persistent room")
+                                + "; existing rooms are kept");
+    }
+
+    private static int option(Request request, String name, int fallback, int min, int max) throws ConsoleException {
+        String text = request.option(name);
+        return text == null ? fallback : number(name, text, min, max);
+    }
+
+    private static int number(String what, String text, int min, int max) throws ConsoleException {
+        long number = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
+        if (number < min || number > max) {
+            throw new ConsoleException(
+                    what + " must be a number from " + min + " to " + max + ", not \"" + text + "\"");
+        }
+        return (int) number;
+    }
+
+    private static BareJid room(Request request) throws ConsoleException {
+        return bareJid(request.argument(0), "a room, such as team@conference.example.com");
+    }
+
+    private static BareJid bareJid(String text, String expected) throws ConsoleException {
+        if (Jid.parse(text) instanceof BareJid jid) {
+            return jid;
+        }
+        throw new ConsoleException("\"" + text + "\" is not the address of " + expected);
+    }
+
+    private static ConsoleException missing(BareJid room) {
+        return new ConsoleException(
+                Obstacle.MISSING, "there is no room " + room + "; \"xmpp room list\" shows the rooms");
+    }
+
+    private static String count(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
+    }
+
+    private static String line(Summary room) {
+        return room.address() + ": " + count(room.bytes(), "byte") + ", " + count(room.occupants(), "occupant") + ", "
+                + (room.persistent() ? "persistent" : "temporary")
+                + (room.creator() == null ? "" : ", created by " + room.creator()) + "\n";
+    }
+
+    private static String text(Page page) {
+        if (page.rooms().isEmpty()) {
+            return page.total() == 0
+                    ? "there are no rooms\n"
+                    : "the list has only " + count(page.total(), "room") + "\n";
+        }
+        StringBuilder text = new StringBuilder();
+        page.rooms().forEach(room -> text.append(line(room)));
+        int shown = page.offset() + page.rooms().size();
+        if (shown < page.total()) {
+            text.append((page.total() - shown) + " more; continue with --offset " + shown + "\n");
+        }
+        return text.toString();
+    }
+
+    private static String text(Details room) {
+        StringBuilder text = new StringBuilder(line(room.summary()));
+        if (!room.name().isEmpty()) {
+            // Users choose the name, so it must not be able to control the operator's terminal.
+            text.append("Name: " + room.name().replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?") + "\n");
+        }
+        text.append("Access: " + (room.listed() ? "public" : "hidden") + (room.membersOnly() ? ", members only" : "")
+                + (room.passwordProtected() ? ", password protected" : "") + ", at most "
+                + count(room.maxOccupants(), "occupant") + "\n");
+        text.append("Storage:\n");
+        room.parts()
+                .forEach(part -> text.append("  " + part.table() + ": " + count(part.rows(), "row") + ", "
+                        + count(part.bytes(), "byte") + "\n"));
+        text.append(room.affiliations().isEmpty() ? "" : "Affiliations:\n");
+        room.affiliations().forEach(member -> text.append("  " + member.jid() + ": " + member.affiliation() + "\n"));
+        text.append(room.occupants().isEmpty() ? "" : "Occupants:\n");
+        room.occupants()
+                .forEach(occupant -> text.append("  " + occupant.nick() + ": " + occupant.jid() + ", "
+                        + occupant.role().word() + ", presence of " + count(occupant.presence().length, "byte")
+                        + "\n"));
+        return text.toString();
+    }
+}
