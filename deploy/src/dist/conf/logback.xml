@@ -4,8 +4,9 @@
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
       <charset>UTF-8</charset>
-      <!-- What strangers send can be in a message: it may not begin a line or act on a terminal. -->
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} %replace(%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]','?'}%n</pattern>
+      <!-- Messages and exceptions can contain text from peers. Control characters are replaced, every line of a stack trace is
+           indented so that it cannot pass for a log entry, and both are truncated. -->
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} %replace(%.-4000msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]','?'}%replace(%replace(%.-32000ex){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]','?'}){'([^\n]+)\n?|\n','&#10; $1'}%nopex%n</pattern>
     </encoder>
   </appender>
 

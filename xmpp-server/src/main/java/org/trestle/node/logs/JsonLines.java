@@ -22,6 +22,10 @@ import java.util.regex.Pattern;
 final class JsonLines extends EncoderBase<ILoggingEvent> {
     private static final JsonFactory JSON = new JsonFactory();
 
+    // The text format in conf/logback.xml has the same limits.
+    private static final int MAX_MESSAGE_CHARS = 4000;
+    private static final int MAX_STACK_TRACE_CHARS = 32_000;
+
     /** What stands for a value in a message, with its name when it has one: {@code user={}}, {@code user="{}"}. */
     private static final Pattern PLACE = Pattern.compile("(?:([A-Za-z][\\w-]*)=\"?)?\\{}");
 
@@ -44,14 +48,16 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
                     "time", Instant.ofEpochMilli(event.getTimeStamp()).toString());
             json.writeStringField("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
             json.writeStringField("logger", event.getLoggerName());
-            json.writeStringField("message", event.getFormattedMessage());
+            json.writeStringField("message", shortened(event.getFormattedMessage(), MAX_MESSAGE_CHARS));
             json.writeObjectFieldStart("fields");
             for (Map.Entry<String, String> field : fields(event).entrySet()) {
-                json.writeStringField(field.getKey(), field.getValue());
+                json.writeStringField(field.getKey(), shortened(field.getValue(), MAX_MESSAGE_CHARS));
             }
             json.writeEndObject();
             if (event.getThrowableProxy() != null) {
-                json.writeStringField("exception", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+                json.writeStringField(
+                        "exception",
+                        shortened(ThrowableProxyUtil.asString(event.getThrowableProxy()), MAX_STACK_TRACE_CHARS));
             }
             json.writeEndObject();
         } catch (IOException inMemory) {
@@ -71,5 +77,9 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
             }
         }
         return fields;
+    }
+
+    private static String shortened(String text, int maxChars) {
+        return text.length() <= maxChars ? text : text.substring(0, maxChars);
     }
 }

@@ -32,7 +32,6 @@ public final class JoinRoute implements JsonRoute {
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinRoute.class);
     private static final String JOIN = "/api/join";
-    private static final String TOO_OFTEN = "it has asked more often than one address may";
     private static final int CONTENT = 4096;
     private static final int PASSWORD_OCTETS = 24;
     private static final long GUESTS = 1_000_000_000_000L;
@@ -85,7 +84,7 @@ public final class JoinRoute implements JsonRoute {
 
     private HttpAnswer note(HttpRequest request, Trouble trouble) {
         if (!limits.begin(request.client().getAddress()).take(Trouble.PATH)) {
-            return refuse(request, trouble.number(), Refusal.TOO_OFTEN, TOO_OFTEN);
+            return rateLimited(request, trouble.number());
         }
         LOG.warn("join case={} peer={}: {}", trouble.number(), peer(request), trouble.words());
         return JsonAnswer.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
@@ -95,7 +94,7 @@ public final class JoinRoute implements JsonRoute {
         Case number = Case.next(random);
         Attempts.Try attempt = limits.begin(request.client().getAddress());
         if (!attempt.take(JOIN)) {
-            return HttpRoute.now(refuse(request, number, Refusal.TOO_OFTEN, TOO_OFTEN));
+            return HttpRoute.now(rateLimited(request, number));
         }
         return search.ask(asked).thenCompose(answers -> {
             if (!answers.isEmpty() && answers.get(0).kind() == BridgeAnswer.Kind.WELCOME) {
@@ -143,8 +142,18 @@ public final class JoinRoute implements JsonRoute {
         return request.client().getHostString();
     }
 
+    /** This has its own log statement, so that the log's rate limit for it does not hide the causes of other refusals. */
+    private static HttpAnswer rateLimited(HttpRequest request, Case number) {
+        LOG.warn("join case={} peer={} refused: it has asked more often than one address may", number, peer(request));
+        return response(number, Refusal.TOO_OFTEN);
+    }
+
     private static HttpAnswer refuse(HttpRequest request, Case number, Refusal refusal, String why) {
         LOG.warn("join case={} peer={} refused: {}", number, peer(request), why);
+        return response(number, refusal);
+    }
+
+    private static HttpAnswer response(Case number, Refusal refusal) {
         return JsonAnswer.of(refusal.status(), json -> {
             json.writeBooleanField("success", false);
             json.writeStringField("case", number.toString());

@@ -1,0 +1,184 @@
+package org.trestle.node.logs;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Marker;
+
+/**
+ * Rate limits all log output of the process, including that of libraries, before it reaches any appender. Each log statement has
+ * its own token bucket, so a flood of one message does not hide others. Thread-safe.
+ *
+ * <p>A statement is identified by its logger and its format string. Some libraries format their messages themselves, so each logger
+ * also has a limit on the rate of format strings that it has not used recently.
+ */
+final class LogLimiter extends TurboFilter {
+    static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+
+    /** A stack trace costs as much as this many lines. */
+    static final int STACK_TRACE_COST = 10;
+
+    private static final int MAX_FORMATS_PER_LOGGER = 128;
+    private static final int MAX_FORMAT_CHARS = 200;
+    private static final int MAX_REPORTED_STATEMENTS = 10;
+
+    private final LongSupplier nanos;
+    private final Executor afterInterval;
+    private final Map<Logger, Statements> loggers = new ConcurrentHashMap<>();
+    private final LongAdder suppressedTotal = new LongAdder();
+
+    /** Guards itself and {@link #unreportedOthers}. */
+    private final Map<Statement, Long> unreported = new LinkedHashMap<>();
+
+    private long unreportedOthers;
+
+    /** The limit of one statement. */
+    enum Rate {
+        WARNING(50, 1),
+        INFO(200, 10),
+        DEBUG(2000, 200);
+
+        final int burst;
+        final int perSecond;
+
+        Rate(int burst, int perSecond) {
+            this.burst = burst;
+            this.perSecond = perSecond;
+        }
+
+        static Rate of(Level level) {
+            return level.isGreaterOrEqual(Level.WARN) ? WARNING : level.isGreaterOrEqual(Level.INFO) ? INFO : DEBUG;
+        }
+    }
+
+    private record Statement(String logger, Rate rate, String format) {}
+
+    private static final class Bucket {
+        private final Rate rate;
+        private double tokens;
+        private long refilledAt;
+
+        Bucket(Rate rate, long now) {
+            this.rate = rate;
+            this.tokens = rate.burst;
+            this.refilledAt = now;
+        }
+
+        boolean take(int cost, long now) {
+            tokens = Math.min(rate.burst, tokens + (now - refilledAt) / 1e9 * rate.perSecond);
+            refilledAt = now;
+            if (tokens < cost) {
+                return false;
+            }
+            tokens -= cost;
+            return true;
+        }
+    }
+
+    /** The buckets of one logger. */
+    private final class Statements {
+        private final Map<Statement, Bucket> recent = new LinkedHashMap<>(16, 0.75f, true);
+        private final Map<Rate, Bucket> unseen = new EnumMap<>(Rate.class);
+
+        boolean admit(Statement statement, int cost) {
+            synchronized (recent) {
+                long now = nanos.getAsLong();
+                Bucket bucket = recent.get(statement);
+                if (bucket == null) {
+                    if (!unseen.computeIfAbsent(statement.rate(), rate -> new Bucket(rate, now))
+                            .take(cost, now)) {
+                        return false;
+                    }
+                    if (recent.size() >= MAX_FORMATS_PER_LOGGER) {
+                        recent.remove(recent.keySet().iterator().next());
+                    }
+                    bucket = new Bucket(statement.rate(), now);
+                    recent.put(statement, bucket);
+                }
+                return bucket.take(cost, now);
+            }
+        }
+    }
+
+    /** @param afterInterval runs a task after {@link #REPORT_INTERVAL} */
+    LogLimiter(LongSupplier nanos, Executor afterInterval) {
+        this.nanos = nanos;
+        this.afterInterval = afterInterval;
+    }
+
+    /** Logback calls this for disabled levels too, and without a format for checks such as {@code isDebugEnabled}. */
+    @Override
+    public FilterReply decide(
+            @Nullable Marker marker,
+            Logger logger,
+            Level level,
+            @Nullable String format,
+            @Nullable Object @Nullable [] arguments,
+            @Nullable Throwable thrown) {
+        if (format == null
+                || !level.isGreaterOrEqual(logger.getEffectiveLevel())
+                || logger.getName().equals(LogLimiter.class.getName())) {
+            return FilterReply.NEUTRAL;
+        }
+        boolean stackTrace = thrown != null
+                || (arguments != null && arguments.length > 0 && arguments[arguments.length - 1] instanceof Throwable);
+        Statement statement = new Statement(
+                logger.getName(), Rate.of(level), format.substring(0, Math.min(format.length(), MAX_FORMAT_CHARS)));
+        if (loggers.computeIfAbsent(logger, unused -> new Statements())
+                .admit(statement, stackTrace ? STACK_TRACE_COST : 1)) {
+            return FilterReply.NEUTRAL;
+        }
+        suppress(statement, logger.getLoggerContext());
+        return FilterReply.DENY;
+    }
+
+    private void suppress(Statement statement, LoggerContext context) {
+        suppressedTotal.increment();
+        boolean first;
+        synchronized (unreported) {
+            first = unreported.isEmpty();
+            if (unreported.size() < MAX_REPORTED_STATEMENTS || unreported.containsKey(statement)) {
+                unreported.merge(statement, 1L, Long::sum);
+            } else {
+                unreportedOthers++;
+            }
+        }
+        if (first) {
+            afterInterval.execute(() -> report(context.getLogger(LogLimiter.class)));
+        }
+    }
+
+    private void report(Logger log) {
+        Map<Statement, Long> counts;
+        long others;
+        synchronized (unreported) {
+            counts = new LinkedHashMap<>(unreported);
+            others = unreportedOthers;
+            unreported.clear();
+            unreportedOthers = 0;
+        }
+        counts.forEach((statement, count) -> log.warn(
+                "log rate limit: suppressed {} lines of {} with the format \"{}\"",
+                count,
+                statement.logger(),
+                statement.format()));
+        if (others > 0) {
+            log.warn("log rate limit: suppressed {} other lines", others);
+        }
+    }
+
+    long suppressed() {
+        return suppressedTotal.sum();
+    }
+}
