@@ -85,17 +85,19 @@ final class Administration {
                 services.keys,
                 services.challenges,
                 footing.metrics)));
-        capabilities.add(new SshService(new SshService.Parts(
-                config,
-                cluster,
-                sshPlace,
-                access.mechanisms,
-                access.operators,
-                sshAccess,
-                services.journal,
-                commands,
-                footing.files,
-                new KnownValues(cluster, access.operators, access.callBridges, settings, footing.files))));
+        capabilities.add(new SshService(
+                new SshService.Parts(
+                        config,
+                        cluster,
+                        sshPlace,
+                        access.mechanisms,
+                        access.operators,
+                        sshAccess,
+                        services.journal,
+                        commands,
+                        footing.files,
+                        new KnownValues(cluster, access.operators, access.callBridges, settings, footing.files)),
+                footing.metrics));
     }
 
     private List<Capability> withCommands(SshAccess sshAccess, SshPlace sshPlace) {
@@ -116,7 +118,8 @@ final class Administration {
                 services.turn,
                 new RelayRefusals(services.turn.journal(), cluster),
                 oversight.allAlarms,
-                new AlarmsOut(options.alarms(), config.node().name(), cluster, oversight.alarms, timers),
+                new AlarmsOut(
+                        options.alarms(), config.node().name(), cluster, oversight.alarms, timers, footing.metrics),
                 oversight.diagnosis.dns(),
                 oversight.diagnosis.probe(),
                 oversight.diagnosis.doors(),

@@ -18,6 +18,7 @@ import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.Transports;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.logs.Logs;
 import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.Ports;
@@ -59,6 +60,8 @@ final class Footing {
         EventLoop loop = loops.next();
         metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         started.add("metrics", metrics::close);
+        Logs.meter(metrics);
+        started.add("uncaught exceptions", new UncaughtExceptions(new TaskMonitor("threads", metrics)));
         // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
         timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 

@@ -53,15 +53,25 @@ final class Node implements AutoCloseable {
         Oversight oversight = new Oversight(options, footing, access, services, started);
         Administration administration = new Administration(options, footing, access, services, oversight);
         administration.capabilities.forEach(each -> started.add(each.name(), each));
-        Readiness readiness =
-                new Readiness(config, footing.cluster, access.clusterKey, footing.settings, services.changes);
+        Readiness readiness = new Readiness(
+                config,
+                footing.cluster,
+                access.clusterKey,
+                footing.settings,
+                services.changes,
+                footing.timers,
+                footing.metrics);
         started.add(readiness.name(), readiness);
         started.add("changes", services.changes);
-        Renewal certificates = new Renewal(options, services.changes, () -> {
-            services.turn.renew();
-            services.domainFiles.renew(services.changes.now());
-            services.xmpp.renew();
-        });
+        Renewal certificates = new Renewal(
+                options,
+                services.changes,
+                () -> {
+                    services.turn.renew();
+                    services.domainFiles.renew(services.changes.now());
+                    services.xmpp.renew();
+                },
+                footing.metrics);
         started.add("renewal of certificates", certificates);
         renewal = () -> {
             certificates.now();

@@ -59,7 +59,7 @@ final class NodeServices {
         ClusterNode cluster = footing.cluster;
         Timers timers = footing.timers;
         SharedSettings settings = footing.settings;
-        changes = new NodeChanges(config.data(), footing.state, footing.files::remove);
+        changes = new NodeChanges(config.data(), footing.state, footing.files::remove, footing.metrics);
         resolver = new Resolver(() -> changes.now().dns(), Resolver::ofTheMachine);
         AcmeRows issued = new AcmeRows(cluster.tables());
         challenges = new Challenges(cluster.tables(), timers::now);
@@ -75,7 +75,7 @@ final class NodeServices {
             return new TlsCredential(own.key(), own.chain());
         });
         turnTables = new TurnTables(cluster.tables(), footing.random);
-        relays = new ClusterRelays(cluster, turnTables, timers);
+        relays = new ClusterRelays(cluster, turnTables, timers, footing.metrics);
         turn = new TurnService(new TurnService.Parts(
                 config,
                 options.turn(),
@@ -115,18 +115,21 @@ final class NodeServices {
         xmpp = new XmppSwitch(new XmppSwitch.Parts(options.xmpp(), cluster, settings, keys, service, changes));
         Entries entries = new Entries(cluster.directory(), access.accounts, access.callBridges, settings);
         people = new People(cluster, entries, service::online, journal, desk);
-        domainFiles = new DomainFiles(settings, Preflight.of(config), timers::now);
-        acme = new Acme(new Acme.Parts(
-                options.acme(),
-                cluster,
-                settings,
-                issued,
-                challenges,
-                Preflight.of(config),
-                config.listen().shared() != 0,
-                () -> changes.now().certificate() == null && config.tls().key() == null,
-                () -> changes.later(xmpp::renew),
-                timers::now));
+        domainFiles = new DomainFiles(settings, Preflight.of(config), timers::now, footing.metrics);
+        acme = new Acme(
+                new Acme.Parts(
+                        options.acme(),
+                        cluster,
+                        settings,
+                        issued,
+                        challenges,
+                        Preflight.of(config),
+                        config.listen().shared() != 0,
+                        () -> changes.now().certificate() == null
+                                && config.tls().key() == null,
+                        () -> changes.later(xmpp::renew),
+                        timers::now),
+                footing.metrics);
         started.add("orders of certificates", acme);
     }
 }

@@ -76,7 +76,7 @@ final class Oversight {
         allAlarms = new AllAlarms(alarms, cluster);
         Bridges bridges = new Bridges(cluster, access.callBridges, settings);
         watch = new Watch(cluster, timers, new Counters(footing.metrics), bridges);
-        timeline = new Journal(config.data(), cluster, bridges::name, timers, services.changes::later);
+        timeline = new Journal(config.data(), cluster, bridges::name, timers, services.changes::later, footing.metrics);
         diagnosis = new Diagnosis(
                 cluster,
                 settings,

@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.FileWatch;
 import org.trestle.node.settings.NodeChanges;
@@ -29,6 +31,7 @@ final class Renewal implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Renewal.class);
 
     private final NodeOptions options;
+    private final TaskMonitor monitor;
     private final NodeChanges changes;
     private final Runnable renew;
     private final FileWatch watch;
@@ -41,7 +44,8 @@ final class Renewal implements AutoCloseable {
     });
 
     /** @param renew reads all certificates again, in turn of the node's changes */
-    Renewal(NodeOptions options, NodeChanges changes, Runnable renew) {
+    Renewal(NodeOptions options, NodeChanges changes, Runnable renew, MeterRegistry registry) {
+        this.monitor = new TaskMonitor("certificate-file-watch", registry);
         this.options = options;
         this.changes = changes;
         this.renew = renew;
@@ -58,9 +62,9 @@ final class Renewal implements AutoCloseable {
             if (watch.changed()) {
                 changes.later(renew);
             }
-        } catch (RuntimeException ours) {
-            // The last resort of this thread: it would look no more.
-            log.error("files of certificates could not be looked at", ours);
+            monitor.succeeded();
+        } catch (RuntimeException failure) {
+            monitor.failed(failure); // An exception would cancel the periodic task.
         }
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -120,18 +121,24 @@ final class AcmeTest {
     }
 
     private Acme orders(Cluster cluster, Way way, String... names) {
-        Acme acme = new Acme(new Acme.Parts(
-                new AcmeConfig(
-                        true, URI.create(authority.directory()), List.of("mailto:a@example.com"), List.of(names), way),
-                cluster,
-                node.settings(),
-                rows,
-                new Challenges(node.cluster().tables(), this::now),
-                PREFLIGHT,
-                true,
-                () -> true,
-                () -> {},
-                this::now));
+        Acme acme = new Acme(
+                new Acme.Parts(
+                        new AcmeConfig(
+                                true,
+                                URI.create(authority.directory()),
+                                List.of("mailto:a@example.com"),
+                                List.of(names),
+                                way),
+                        cluster,
+                        node.settings(),
+                        rows,
+                        new Challenges(node.cluster().tables(), this::now),
+                        PREFLIGHT,
+                        true,
+                        () -> true,
+                        () -> {},
+                        this::now),
+                new SimpleMeterRegistry());
         open.add(0, acme);
         acme.begin();
         return acme;

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -197,8 +198,8 @@ final class CertificateFilesTest {
     void aDomainsCertificateIsRenewedForAllNodes() throws Exception {
         live("a", "other.example");
         succeeds("xmpp multi_domain add other.example a/privkey.pem a/fullchain.pem root.crt");
-        DomainFiles files =
-                new DomainFiles(node.settings(), new Preflight(ServerTls.Provider.AUTO, null), Instant::now);
+        DomainFiles files = new DomainFiles(
+                node.settings(), new Preflight(ServerTls.Provider.AUTO, null), Instant::now, new SimpleMeterRegistry());
         HostedDomain before = hosted();
         files.renew(node.state());
         assertEquals(before, hosted(), "nothing is new");

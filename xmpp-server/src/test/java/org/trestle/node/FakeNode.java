@@ -1,5 +1,6 @@
 package org.trestle.node;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -170,7 +171,7 @@ final class FakeNode implements XmppControl, Membership {
             Files.write(Files.createDirectories(data.resolve("tls")).resolve("ssh.key"), key.readAllBytes());
         }
         files = FileArea.in(data);
-        changes = new NodeChanges(data, NodeState.NEW, unused -> {});
+        changes = new NodeChanges(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
         people(second, Stream.of(online("bob@example.com/desk", Online.Role.AWAY, "10.61.7.9")));
         people = people(
                 questions,

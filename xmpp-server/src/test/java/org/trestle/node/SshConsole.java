@@ -2,6 +2,7 @@ package org.trestle.node;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,17 +58,19 @@ final class SshConsole implements AutoCloseable {
         verbs.addAll(List.of(more));
         NodeConfig config = NodeOptions.load(null, data).node();
         name = config.node().name();
-        service = new SshService(new SshService.Parts(
-                config,
-                node.cluster(),
-                new SshPlace(new SshConfig(port), data),
-                people.mechanisms,
-                people.operators,
-                access,
-                people,
-                new Commands(verbs),
-                FileArea.in(data),
-                (verb, parameter) -> List.of()));
+        service = new SshService(
+                new SshService.Parts(
+                        config,
+                        node.cluster(),
+                        new SshPlace(new SshConfig(port), data),
+                        people.mechanisms,
+                        people.operators,
+                        access,
+                        people,
+                        new Commands(verbs),
+                        FileArea.in(data),
+                        (verb, parameter) -> List.of()),
+                new SimpleMeterRegistry());
         service.begin();
         client = client();
     }

@@ -7,9 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.Security;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.sshd.client.channel.ChannelDirectTcpip;
@@ -146,6 +150,48 @@ final class SshConsoleTest {
             assertThrows(
                     Exception.class,
                     () -> session.startRemotePortForwarding(new SshdSocketAddress("127.0.0.1", 0), here));
+        }
+    }
+
+    private Socket stranger() throws IOException {
+        Socket socket = new Socket("127.0.0.1", console.port);
+        socket.setSoTimeout((int) SshConsole.SOON.toMillis());
+        socket.getOutputStream().write("SSH-2.0-test\r\n".getBytes(StandardCharsets.US_ASCII));
+        assertEquals('S', socket.getInputStream().read());
+        return socket;
+    }
+
+    @Test
+    void idleConnectionsDoNotLockOutOperator() throws Exception {
+        console.people.operator("ops", Role.ADMIN);
+        SshConsole.until("SSH is open", console::isOpen);
+        List<Socket> idle = new ArrayList<>();
+        try {
+            for (int i = 0; i < 12; i++) {
+                idle.add(stranger());
+            }
+            try (ClientSession session = console.logIn("ops", "secret")) {
+                assertTrue(session.isAuthenticated());
+            }
+        } finally {
+            for (Socket socket : idle) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void limitsInputBeforeLogin() throws Exception {
+        console.people.operator("ops", Role.ADMIN);
+        SshConsole.until("SSH is open", console::isOpen);
+        // SSH_MSG_IGNORE with an empty string, padded to 16 bytes.
+        byte[] ignored = HexFormat.of().parseHex("0000000c060200000000000000000000".repeat(1024));
+        try (Socket socket = stranger()) {
+            assertThrows(IOException.class, () -> {
+                for (int i = 0; i < 2048; i++) {
+                    socket.getOutputStream().write(ignored);
+                }
+            });
         }
     }
 }

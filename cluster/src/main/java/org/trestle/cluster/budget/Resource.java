@@ -44,6 +44,10 @@ public enum Resource {
     INPUT_BUFFERS(Unit.BYTES, "incomplete input and BOSH sessions", Remedy.HOSTILE_PEERS),
     UNREAD_RESPONSES(Unit.BYTES, "unread HTTP responses and unread output before login", Remedy.HOSTILE_PEERS),
     HTTP_CONNECTIONS(Unit.COUNT, "HTTP connections", Remedy.HOSTILE_PEERS),
+    TURN_CONNECTIONS(
+            Unit.COUNT, "TURN connections", "raise trestle.turn.limits.connections, or " + Remedy.HOSTILE_PEERS),
+    TURN_BUFFERS(Unit.BYTES, "the buffers of TURN connections", Remedy.HOSTILE_PEERS),
+    TURN_ALLOCATIONS(Unit.COUNT, "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays"),
 
 // Connections and admission control.
 ;

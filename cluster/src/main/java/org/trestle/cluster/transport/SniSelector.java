@@ -61,6 +61,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
             GuestLink guest = new GuestLink(context, guests, kind);
             pipeline.replace(link, "guest", guest);
             pipeline.addBefore("guest", "frames", guest.decoder());
+            pipeline.addFirst(new GuestInputLimit(context.limits.guestBytes()));
             accepted.left(null, ctx.channel());
         }
         pipeline.replace(this, "tls", ssl);

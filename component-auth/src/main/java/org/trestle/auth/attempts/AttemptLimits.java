@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param perAccountAndAddress of one account from one address
  * @param perAccount of one account from everywhere; beyond it each address has a single failure for this account instead
  *     of those of {@code perAccountAndAddress}, so that its owner gets in at the first try from wherever nobody has guessed
- * @param remembered most addresses, pairs and accounts that are remembered, each; beyond it the oldest are forgotten
+ * @param remembered most addresses, pairs and accounts that are remembered, each, and at most one per 32 KiB of heap; beyond it the oldest are forgotten
  */
 public record AttemptLimits(Budget perAddress, Budget perAccountAndAddress, Budget perAccount, int remembered) {
 

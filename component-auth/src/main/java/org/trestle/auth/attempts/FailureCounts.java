@@ -1,16 +1,26 @@
 package org.trestle.auth.attempts;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.NodeMemory;
 
 /**
  * Failures by key, each forgotten after its time. What is kept of a key is one moment: when the last of its failures will
  * be forgotten. There are two generations of keys, so that the oldest half goes at once when there are too many. Any thread.
  */
 final class FailureCounts {
+    private static final long HEAP_BYTES_PER_KEY = 32 * 1024;
+
+    /** A peer chooses the account names in keys, which may have kilobytes. Longer keys are stored as their hashes. */
+    private static final int MAX_KEY_CHARS = 96;
+
     private final long recovery;
     private final int most;
     private final AtomicReference<Generations> generations =
@@ -27,17 +37,19 @@ final class FailureCounts {
 
     FailureCounts(Budget budget, int remembered) {
         this.recovery = budget.recovery().toNanos();
-        this.most = remembered;
+        this.most = (int) Math.min(remembered, NodeMemory.heapPercent(100) / HEAP_BYTES_PER_KEY);
     }
 
     /** Whether fewer than {@code free} failures are remembered. */
-    boolean below(String key, int free, long now) {
+    boolean below(String name, int free, long now) {
+        String key = key(name);
         Long clear = generations().get(key);
         return clear == null || failures(clear, now) < free;
     }
 
     /** Counts one more, when fewer than {@code free} are remembered; false, with all as before, when not. */
-    boolean add(String key, int free, long now) {
+    boolean add(String name, int free, long now) {
+        String key = key(name);
         Generations all = roomFor(key);
         boolean[] counted = {false};
         all.present().compute(key, (same, present) -> {
@@ -52,12 +64,14 @@ final class FailureCounts {
     }
 
     /** Takes one back. */
-    void remove(String key, long now) {
+    void remove(String name, long now) {
+        String key = key(name);
         Generations all = generations();
         all.present().computeIfPresent(key, (same, clear) -> clear - recovery - now <= 0 ? null : clear - recovery);
     }
 
-    void clear(String key) {
+    void clear(String name) {
+        String key = key(name);
         Generations all = generations();
         all.present().remove(key);
         all.former().remove(key);
@@ -88,5 +102,17 @@ final class FailureCounts {
 
     private Generations generations() {
         return Objects.requireNonNull(generations.get());
+    }
+
+    private static String key(String name) {
+        if (name.length() <= MAX_KEY_CHARS) {
+            return name;
+        }
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException("every Java platform has SHA-256", missing);
+        }
     }
 }

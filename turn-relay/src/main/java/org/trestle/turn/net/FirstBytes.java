@@ -114,6 +114,7 @@ final class FirstBytes extends ByteToMessageDecoder {
         }
         SslHandler handler = tls.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(loop.limits().handshakeSeconds(), TimeUnit.SECONDS);
+        ctx.pipeline().get(StreamBuffers.Tracker.class).watch(handler);
         ctx.pipeline().addAfter(ctx.name(), null, new FirstBytes(loop, client, server, false, true));
         ctx.pipeline().addAfter(ctx.name(), null, handler);
         ctx.pipeline().remove(this);
@@ -124,7 +125,9 @@ final class FirstBytes extends ByteToMessageDecoder {
         StreamLeg leg = new StreamLeg(
                 tuple, ctx.channel(), loop.datagrams(), loop.limits().writeBufferBytes());
         loop.unauthenticated(leg);
-        ctx.pipeline().addAfter(ctx.name(), null, new StreamClient(loop, loop.relay(), leg));
+        StreamClient stream = new StreamClient(loop, loop.relay(), leg);
+        ctx.pipeline().get(StreamBuffers.Tracker.class).watch(stream);
+        ctx.pipeline().addAfter(ctx.name(), null, stream);
         ctx.pipeline().remove(this);
     }
 

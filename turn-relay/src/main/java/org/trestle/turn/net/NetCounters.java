@@ -47,7 +47,11 @@ public final class NetCounters {
         /** DTLS handshakes refused because {@link NetLimits#maxDtlsHandshakes()} were in progress. */
         DTLS_REFUSED,
         /** Connections whose PROXY header was invalid or came from an address that may not send one. */
-        PROXY_REFUSED
+        PROXY_REFUSED,
+        /** Closed without an allocation to make room for newer connections: {@link NetLimits#maxUnauthenticated()}. */
+        DISPLACED,
+        /** Closed because its buffers were too large, alone or together with others: {@link NetLimits#bufferBytes()}. */
+        SHED
     }
 
     private final AtomicLongArray values = new AtomicLongArray(Count.values().length);

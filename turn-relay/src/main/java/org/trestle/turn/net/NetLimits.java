@@ -14,6 +14,9 @@ package org.trestle.turn.net;
  * @param maxDtlsHandshakes concurrent DTLS handshakes on one event loop (256)
  * @param dtlsHellosPerSecond DTLS ClientHello messages that one event loop processes per second, at most a quarter of
  *     them from one network (2,000)
+ * @param maxUnauthenticated the number of newer connections, on all event loops together, after which a connection that
+ *     still has no allocation is closed; DTLS has a quarter of this, because its state is larger
+ * @param bufferBytes the unread output and incomplete input that all TCP and TLS connections may hold together
  */
 public record NetLimits(
         int maxConnections,
@@ -23,9 +26,12 @@ public record NetLimits(
         int unauthenticatedFrameBytes,
         int writeBufferBytes,
         int maxDtlsHandshakes,
-        int dtlsHellosPerSecond) {
+        int dtlsHellosPerSecond,
+        int maxUnauthenticated,
+        long bufferBytes) {
 
-    public static final NetLimits DEFAULTS = new NetLimits(20_000, 200, 10, 30, 4_096, 262_144, 256, 2_000);
+    public static final NetLimits DEFAULTS =
+            new NetLimits(20_000, 200, 10, 30, 4_096, 262_144, 256, 2_000, 20_000, 1L << 30);
 
     /** Returns a copy that allows {@code connections} in total and {@code perAddress} from one address. */
     public NetLimits withConnections(int connections, int perAddress) {
@@ -37,7 +43,24 @@ public record NetLimits(
                 unauthenticatedFrameBytes,
                 writeBufferBytes,
                 maxDtlsHandshakes,
-                dtlsHellosPerSecond);
+                dtlsHellosPerSecond,
+                maxUnauthenticated,
+                bufferBytes);
+    }
+
+    /** Returns these limits with other values for the two that depend on the available memory. */
+    public NetLimits withMemory(int unauthenticated, long buffers) {
+        return new NetLimits(
+                maxConnections,
+                maxConnectionsPerAddress,
+                handshakeSeconds,
+                unauthenticatedSeconds,
+                unauthenticatedFrameBytes,
+                writeBufferBytes,
+                maxDtlsHandshakes,
+                dtlsHellosPerSecond,
+                unauthenticated,
+                buffers);
     }
 
     public NetLimits {
@@ -46,6 +69,8 @@ public record NetLimits(
         positive("seconds for a handshake", handshakeSeconds);
         positive("seconds without an allocation", unauthenticatedSeconds);
         positive("bytes of a message without an allocation", unauthenticatedFrameBytes);
+        positive("connections without an allocation", maxUnauthenticated);
+        positive("bytes of buffers", bufferBytes);
         positive("DTLS handshakes", maxDtlsHandshakes);
         positive("DTLS ClientHello messages per second", dtlsHellosPerSecond);
         if (writeBufferBytes < 65_560) {
@@ -54,7 +79,7 @@ public record NetLimits(
         }
     }
 
-    private static void positive(String name, int value) {
+    private static void positive(String name, long value) {
         if (value < 1) {
             throw new IllegalArgumentException("the number of " + name + " must be at least 1, not " + value);
         }

@@ -51,6 +51,9 @@ final class RelayLoop {
     private final Deadlines<StreamLeg> unauthenticated;
     private final Deadlines<DtlsLeg> dtlsHandshakes;
     private final Deadlines<DtlsLeg> dtlsUnauthenticated;
+    private final RecentArrivals<Channel> recentStreams;
+    private final RecentArrivals<DtlsLeg> recentDtls;
+    private final StreamBuffers buffers;
     private final LoopSockets sockets;
     private final Map<InetSocketAddress, UdpClients> udp = new HashMap<>();
     private final Map<InetSocketAddress, Channel> listeners = new HashMap<>();
@@ -72,7 +75,11 @@ final class RelayLoop {
                 new Deadlines<>(TimeUnit.SECONDS.toNanos(settings.limits().unauthenticatedSeconds()));
         this.dtlsHandshakes = new Deadlines<>(handshakes.nanos());
         this.dtlsUnauthenticated = new Deadlines<>(unauthenticated.nanos());
-        executor.scheduleAtFixedRate(this::tick, 1, 1, TimeUnit.SECONDS);
+        NetLimits limits = settings.limits();
+        this.recentStreams = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops());
+        this.recentDtls = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops() / 4);
+        this.buffers = new StreamBuffers(limits.bufferBytes() / settings.loops(), limits.writeBufferBytes(), counters);
+        executor.scheduleAtFixedRate(this::tickSafely, 1, 1, TimeUnit.SECONDS);
     }
 
     /** The objects that all event loops of a relay share. */
@@ -88,6 +95,10 @@ final class RelayLoop {
 
     NetCounters counters() {
         return counters;
+    }
+
+    long bufferedBytes() {
+        return buffers.used();
     }
 
     DatagramLoop datagrams() {
@@ -204,11 +215,21 @@ final class RelayLoop {
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(bound / 2, bound));
         handshakes.start(channel, System.nanoTime());
         channel.closeFuture().addListener(closed -> closed(channel));
+        buffers.watch(channel);
         channel.pipeline().addLast(new FirstBytes(this, client, server, proxied, encrypted));
+        Channel oldest = channel.isOpen() ? recentStreams.add(channel) : null;
+        if (oldest != null) {
+            StreamClient stream = oldest.pipeline().get(StreamClient.class);
+            if (stream == null || !stream.leg().isKept()) {
+                counters.add(NetCounters.Count.DISPLACED, 1);
+                oldest.close();
+            }
+        }
     }
 
     private void closed(Channel channel) {
         handshakes.stop(channel);
+        recentStreams.remove(channel);
         StreamClient client = channel.pipeline().get(StreamClient.class);
         if (client != null) {
             unauthenticated.stop(client.leg());
@@ -232,6 +253,11 @@ final class RelayLoop {
 
     void handshakeBegins(DtlsLeg leg) {
         dtlsHandshakes.start(leg, System.nanoTime());
+        DtlsLeg oldest = recentDtls.add(leg);
+        if (oldest != null && !oldest.isKept()) {
+            counters.add(NetCounters.Count.DISPLACED, 1);
+            oldest.close();
+        }
     }
 
     /**
@@ -244,6 +270,7 @@ final class RelayLoop {
     }
 
     void ended(DtlsLeg leg) {
+        recentDtls.remove(leg);
         dtlsHandshakes.stop(leg);
         dtlsUnauthenticated.stop(leg);
         connections.giveBack(leg.fiveTuple().client());
@@ -296,7 +323,18 @@ final class RelayLoop {
         channel.close();
     }
 
+    /** An exception would silently cancel the periodic task, and nothing would expire afterwards. A node raises an alarm for it. */
+    private void tickSafely() {
+        try {
+            tick();
+        } catch (RuntimeException failure) {
+            Thread thread = Thread.currentThread();
+            thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
+        }
+    }
+
     private void tick() {
+        buffers.refresh();
         relay.tick();
         long now = System.nanoTime();
         for (Channel channel : handshakes.expired(now)) {

@@ -198,6 +198,11 @@ public final class RelayServer {
         return connections.total();
     }
 
+    /** Returns how much the connections hold of {@link NetLimits#bufferBytes}. */
+    public long bufferedBytes() {
+        return loops.stream().mapToLong(RelayLoop::bufferedBytes).sum();
+    }
+
     /** Returns the relay counters of each event loop. */
     public List<RelayCounters> relayCounters() {
         return loops.stream().map(loop -> loop.relay().counters()).toList();

@@ -23,6 +23,10 @@ final class Splice extends ChannelInboundHandlerAdapter {
     /** Splices a client's connection to a peer's connection. Closing either one closes the other. */
     static void join(Channel client, TcpPeer peer) {
         Channel remote = peer.channel();
+        StreamBuffers.Tracker buffers = client.pipeline().get(StreamBuffers.Tracker.class);
+        if (buffers != null) {
+            buffers.watchPeer(remote);
+        }
         client.pipeline().addLast(new Splice(remote));
         client.pipeline().fireUserEventTriggered(JOINED);
         remote.pipeline().addLast(new Splice(client));

@@ -32,6 +32,11 @@ final class StreamClient extends ChannelInboundHandlerAdapter {
         return leg;
     }
 
+    /** Returns the size of the incomplete message. */
+    int heldBytes() {
+        return rest == null ? 0 : rest.capacity();
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (spliced) {

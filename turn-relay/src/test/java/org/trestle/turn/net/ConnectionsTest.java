@@ -13,7 +13,7 @@ final class ConnectionsTest {
 
     private long now;
     private final Connections connections =
-            new Connections(new NetLimits(3, 2, 10, 30, 4096, 262_144, 16, 100), () -> now);
+            new Connections(new NetLimits(3, 2, 10, 30, 4096, 262_144, 16, 100, 1_000, 1L << 30), () -> now);
 
     @Test
     void countsTogetherAndPerAddress() {

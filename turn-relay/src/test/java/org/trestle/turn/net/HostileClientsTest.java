@@ -2,6 +2,7 @@ package org.trestle.turn.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +37,7 @@ final class HostileClientsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        NetLimits limits = new NetLimits(60, 40, 60, 60, 4_096, 70_000, 4, 100_000);
+        NetLimits limits = new NetLimits(60, 40, 60, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30);
         relay = new TestRelay(1, limits, TurnTls.of(new TestKeys("relay.test").keys()), 40_000);
     }
 
@@ -122,7 +124,8 @@ final class HostileClientsTest {
 
     @Test
     void whoSaysNothingIsClosed() throws Exception {
-        try (TestRelay hasty = new TestRelay(1, new NetLimits(60, 40, 1, 60, 4_096, 70_000, 4, 100_000), null, 44_000);
+        try (TestRelay hasty = new TestRelay(
+                        1, new NetLimits(60, 40, 1, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
                 Socket socket = new Socket(TestRelay.LOOPBACK, hasty.tcp.getPort())) {
             socket.setSoTimeout(Link.SECONDS * 1000);
             assertEquals(-1, socket.getInputStream().read());
@@ -132,7 +135,8 @@ final class HostileClientsTest {
 
     @Test
     void whoNeverAllocatesIsClosed() throws Exception {
-        try (TestRelay hasty = new TestRelay(1, new NetLimits(60, 40, 60, 5, 4_096, 70_000, 4, 100_000), null, 44_000);
+        try (TestRelay hasty = new TestRelay(
+                        1, new NetLimits(60, 40, 60, 5, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
                 Link.Stream link = (Link.Stream) Link.tcp(hasty.tcp)) {
             link.send(new TurnClient(link).request(StunMethod.BINDING, w -> {}, false));
             new TurnClient(link).received();
@@ -316,6 +320,36 @@ final class HostileClientsTest {
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() < end, "it did not happen");
             Thread.onSpinWait();
+        }
+    }
+
+    @Test
+    void connectionWithoutAllocationMakesRoomForNewerOnes() throws Exception {
+        try (TestRelay small = new TestRelay(1, NetLimits.DEFAULTS.withMemory(1, 1 << 20), null, 44_000);
+                Link allocated = Link.tcp(small.tcp)) {
+            new TurnClient(allocated).allocate(TurnClient.UDP_PEERS);
+            try (Socket idle = new Socket(TestRelay.LOOPBACK, small.tcp.getPort());
+                    Link newer = Link.tcp(small.tcp)) {
+                new TurnClient(newer).allocate(TurnClient.UDP_PEERS);
+                assertEquals(1, small.count(Count.DISPLACED));
+                assertEquals(-1, idle.getInputStream().read());
+                until(() -> small.server.connections() == 2);
+            }
+        }
+    }
+
+    @Test
+    void unreadResponsesOfAllConnectionsShareOneLimit() throws Exception {
+        byte[] requests = HexFormat.of().parseHex(("000100002112a442" + "00".repeat(12)).repeat(1000));
+        try (TestRelay small = new TestRelay(1, NetLimits.DEFAULTS.withMemory(100, 100_000), null, 44_000);
+                Socket socket = new Socket(TestRelay.LOOPBACK, small.tcp.getPort())) {
+            assertThrows(IOException.class, () -> {
+                for (int i = 0; i < 5000; i++) {
+                    socket.getOutputStream().write(requests);
+                }
+            });
+            assertEquals(1, small.count(Count.SHED));
+            assertEquals(0, small.server.bufferedBytes());
         }
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.turn.net.DecoderBuffer;
 
 /**
  * Charges the buffers of one connection to the {@link BufferBudgets}, and resets the connection when it is shed or leaves too much

@@ -1,5 +1,6 @@
 package org.trestle.node.acme;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.acme.AcmeRows.Progress;
@@ -42,6 +44,7 @@ public final class Acme implements AutoCloseable {
     private static final int MOST_DOUBLINGS = 9;
 
     private final Parts parts;
+    private final TaskMonitor monitor;
     private final AcmeOrder order;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread made = new Thread(task, "acme");
@@ -72,7 +75,8 @@ public final class Acme implements AutoCloseable {
             Runnable renewed,
             Supplier<Instant> clock) {}
 
-    public Acme(Parts parts) {
+    public Acme(Parts parts, MeterRegistry registry) {
+        this.monitor = new TaskMonitor("acme", registry);
         this.parts = parts;
         this.order = new AcmeOrder(new AcmeOrder.Parts(
                 parts.config(),
@@ -108,15 +112,20 @@ public final class Acme implements AutoCloseable {
                     order(names, atOnce);
                 }
             }
+            if (rested) {
+                monitor.succeeded(); // An order that the certificate authority refuses has its own alarm.
+            }
         } catch (ConsoleException | PkiException unusable) {
             rest = parts.clock().get().plus(FIRST_PAUSE);
             log.warn("no certificate can be ordered now: {}", unusable.getMessage());
+            monitor.failed(unusable);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException ours) {
-            // The last resort of this thread: it would look no more.
+            // An exception would cancel the periodic task.
             rest = parts.clock().get().plus(FIRST_PAUSE);
-            log.error("a certificate could not be ordered because of a mistake of ours", ours);
+            log.error("ACME certificate order failed: internal error; will retry", ours);
+            monitor.failed(ours);
         }
     }
 

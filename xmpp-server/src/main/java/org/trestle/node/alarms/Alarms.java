@@ -7,10 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /** All that is wrong now, as this node sees it. Looks every few seconds, so that it knows since when. Any thread. */
 public final class Alarms implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Alarms.class);
     private static final Duration LOOK = Duration.ofSeconds(5);
 
     private final List<Source> sources;
@@ -38,15 +41,15 @@ public final class Alarms implements AutoCloseable {
     /** Begins to look. */
     public void begin() {
         if (open) {
-            active();
             timers.after(LOOK, this::begin);
+            active();
         }
     }
 
     /** Those that are on, the oldest first. */
     public List<Active> active() {
         List<Alarm> found = new ArrayList<>();
-        sources.forEach(source -> found.addAll(source.now()));
+        sources.forEach(source -> found.addAll(alarmsOf(source)));
         long now = timers.nanos();
         List<Active> all = new ArrayList<>();
         synchronized (active) {
@@ -62,6 +65,22 @@ public final class Alarms implements AutoCloseable {
             });
         }
         return all;
+    }
+
+    /** A source that fails must not hide the alarms of the others. */
+    private static List<Alarm> alarmsOf(Source source) {
+        try {
+            return source.now();
+        } catch (RuntimeException failure) {
+            String name = source.getClass().getSimpleName();
+            LOG.error("internal error in the alarm check {}", name, failure);
+            return List.of(new Alarm(
+                    Alarm.TASK_FAILING,
+                    name,
+                    "error",
+                    "the alarm check " + name + " is failing: " + failure,
+                    "the node's log has the stack trace; report it, and restart the node if the alarm remains"));
+        }
     }
 
     /** The same for the same trouble, on each node. */

@@ -1,5 +1,8 @@
 package org.trestle.node.cluster;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -7,6 +10,8 @@ import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
 import org.trestle.node.settings.NodeChanges;
@@ -15,18 +20,30 @@ import org.trestle.node.settings.SharedSettings;
 /** Says in the log when this node begins and ceases to serve, and gives a new cluster its key and its first domain. */
 public final class Readiness implements Capability {
     private static final Logger log = LoggerFactory.getLogger(Readiness.class);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     private final NodeConfig config;
+    private final TaskMonitor setup;
     private final Cluster cluster;
     private final ClusterKey key;
     private final SharedSettings settings;
     private final NodeChanges changes;
+    private final Timers timers;
     private @Nullable Subscription subscription;
 
     /** Only touched in turn. */
     private boolean ready;
 
-    public Readiness(NodeConfig config, Cluster cluster, ClusterKey key, SharedSettings settings, NodeChanges changes) {
+    public Readiness(
+            NodeConfig config,
+            Cluster cluster,
+            ClusterKey key,
+            SharedSettings settings,
+            NodeChanges changes,
+            Timers timers,
+            MeterRegistry registry) {
+        this.timers = timers;
+        this.setup = new TaskMonitor("cluster-setup", registry);
         this.config = config;
         this.cluster = cluster;
         this.key = key;
@@ -47,12 +64,7 @@ public final class Readiness implements Capability {
 
     private void serving(boolean serves) {
         if (serves) {
-            key.ensure().whenComplete((done, failed) -> {
-                if (failed != null) {
-                    log.debug("the cluster's key is made later: {}", failed.getMessage());
-                }
-            });
-            nameDomain();
+            setUp();
             log.info("READY node={} id={}", config.node().name(), cluster.self());
             ready = true;
         } else if (ready && cluster.status().role() == Role.JOINING) {
@@ -63,19 +75,20 @@ public final class Readiness implements Capability {
         }
     }
 
-    private void nameDomain() {
+    /** Gives a new cluster its key and its configured domain, and retries for as long as this node serves. */
+    private void setUp() {
         String domain = config.domain();
-        if (domain != null && settings.domain() == null) {
-            settings.domain(domain).whenComplete((outcome, failed) -> {
-                if (failed != null) {
-                    log.warn(
-                            "the domain {} could not be set: {}; type \"xmpp domain {}\"",
-                            domain,
-                            failed.getMessage(),
-                            domain);
-                }
-            });
-        }
+        CompletionStage<Void> keyed = key.ensure();
+        CompletionStage<?> named = domain != null && settings.domain() == null ? settings.domain(domain) : keyed;
+        setup.watch(keyed.runAfterBoth(named, () -> {})).whenComplete((done, failed) -> {
+            if (failed != null) {
+                timers.after(RETRY_DELAY, () -> {
+                    if (cluster.serving()) {
+                        changes.later(this::setUp);
+                    }
+                });
+            }
+        });
     }
 
     @Override

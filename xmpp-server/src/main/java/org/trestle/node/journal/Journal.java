@@ -1,5 +1,6 @@
 package org.trestle.node.journal;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Ending;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.disk.Durable;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.people.Everyone;
@@ -38,6 +40,7 @@ public final class Journal implements AutoCloseable {
     private static final Duration MARK = Duration.ofSeconds(10);
 
     private final Path file;
+    private final TaskMonitor writes;
     private final Cluster cluster;
     private final Timers timers;
     private final Executor files;
@@ -47,6 +50,7 @@ public final class Journal implements AutoCloseable {
     private final AtomicBoolean waiting = new AtomicBoolean();
     private final List<Subscription> subscriptions = new ArrayList<>();
     private volatile boolean closed;
+    private volatile boolean writeFailed;
 
     /**
      * The merged entries of all nodes.
@@ -59,7 +63,14 @@ public final class Journal implements AutoCloseable {
      * @param names maps a node ID to the name that operators know
      * @param files runs file operations, one at a time
      */
-    public Journal(Path data, Cluster cluster, Function<NodeId, String> names, Timers timers, Executor files) {
+    public Journal(
+            Path data,
+            Cluster cluster,
+            Function<NodeId, String> names,
+            Timers timers,
+            Executor files,
+            MeterRegistry registry) {
+        this.writes = new TaskMonitor("journal", registry);
         this.file = data.resolve("journal");
         this.cluster = cluster;
         this.timers = timers;
@@ -128,8 +139,11 @@ public final class Journal implements AutoCloseable {
     private void write() {
         try {
             Durable.write(file, TextRows.encode(book.rows()));
+            writeFailed = false;
+            writes.succeeded();
         } catch (IOException unwritable) {
-            log.warn("cannot write the journal to {}: {}", file, unwritable.toString());
+            writeFailed = true;
+            writes.failed(unwritable);
         }
     }
 
@@ -137,6 +151,9 @@ public final class Journal implements AutoCloseable {
     private void mark() {
         if (closed) {
             return;
+        }
+        if (writeFailed) {
+            writeSoon();
         }
         files.execute(() -> {
             try {

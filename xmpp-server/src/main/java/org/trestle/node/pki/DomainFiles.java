@@ -1,5 +1,6 @@
 package org.trestle.node.pki;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
@@ -22,11 +24,13 @@ public final class DomainFiles {
     private static final Logger log = LoggerFactory.getLogger(DomainFiles.class);
 
     private final SharedSettings settings;
+    private final TaskMonitor replication;
     private final Preflight preflight;
     private final Supplier<Instant> clock;
     private volatile List<Concern> concerns = List.of();
 
-    public DomainFiles(SharedSettings settings, Preflight preflight, Supplier<Instant> clock) {
+    public DomainFiles(SharedSettings settings, Preflight preflight, Supplier<Instant> clock, MeterRegistry registry) {
+        this.replication = new TaskMonitor("domain-certificate-renewal", registry);
         this.settings = settings;
         this.preflight = preflight;
         this.clock = clock;
@@ -57,6 +61,7 @@ public final class DomainFiles {
 
     /** Reads the files again; one caller at a time. */
     public void renew(NodeState state) {
+        replication.succeeded(); // Any renewal that failed earlier is attempted again below.
         List<Concern> found = new ArrayList<>();
         for (HostedDomain domain : settings.domains()) {
             HostedDomain.Identity identity = domain.identity();
@@ -109,6 +114,7 @@ public final class DomainFiles {
                 log.info("the certificate of the domain {} was renewed, for all nodes", domain.name());
             } else {
                 log.warn("the certificate of the domain {} is not renewed yet: {}", domain.name(), failed.toString());
+                replication.failed(failed);
             }
         });
     }

@@ -1,9 +1,12 @@
 package org.trestle.node.settings;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -29,6 +33,8 @@ public final class NodeChanges implements AutoCloseable {
         made.setDaemon(true);
         return made;
     });
+    private final MeterRegistry registry;
+    private final Map<String, TaskMonitor> monitors = new ConcurrentHashMap<>();
     private volatile NodeState state;
 
     /** A part of a change. */
@@ -38,7 +44,8 @@ public final class NodeChanges implements AutoCloseable {
     }
 
     /** @param unused takes the folders of certificates that nothing uses any more */
-    public NodeChanges(Path data, NodeState state, Consumer<String> unused) {
+    public NodeChanges(Path data, NodeState state, Consumer<String> unused, MeterRegistry registry) {
+        this.registry = registry;
         this.data = data;
         this.state = state;
         this.unused = unused;
@@ -55,6 +62,17 @@ public final class NodeChanges implements AutoCloseable {
             thread.execute(task);
         } catch (RejectedExecutionException stopping) {
             log.debug("a change came while the node stops");
+        }
+    }
+
+    /** Runs a step whose result no operator is waiting for. If it fails, the task has an alarm until a later run succeeds. */
+    public void unattended(String task, Step step) {
+        TaskMonitor monitor = monitors.computeIfAbsent(task, name -> new TaskMonitor(name, registry));
+        try {
+            step.take();
+            monitor.succeeded();
+        } catch (ConsoleException refused) {
+            monitor.failed(refused);
         }
     }
 

@@ -57,6 +57,7 @@ final class SshDoor implements AutoCloseable {
         SshServer server = SshServer.setUpDefaultServer();
         server.setHost(addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.joining(",")));
         server.setPort(port);
+        server.setSessionFactory(LimitedSession.factory(server));
         server.setIoServiceFactoryFactory(new Nio2ServiceFactoryFactory());
         server.setKeyPairProvider(KeyPairProvider.wrap(with.key().pair()));
         server.setPasswordAuthenticator(with.logins());

@@ -2,8 +2,9 @@ package org.trestle.node.ssh;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.sshd.common.SshConstants;
 import org.apache.sshd.common.session.Session;
 import org.apache.sshd.common.session.SessionListener;
@@ -12,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.Subscriber;
 import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.StreamCounters.Event;
 
-/** Everybody who is connected: how many there may be, and who has to go. */
+/** Limits the SSH connections. At a limit the oldest unauthenticated one is closed, so that idle peers cannot lock operators out. */
 final class SshGuests implements SessionListener {
     private static final Logger log = LoggerFactory.getLogger(SshGuests.class);
 
@@ -24,7 +26,8 @@ final class SshGuests implements SessionListener {
     static final int MOST_STRANGERS_OF_ADDRESS = 8;
 
     private final LoginWatch journal;
-    private final Set<Session> all = ConcurrentHashMap.newKeySet();
+    /** The oldest first. */
+    private final Queue<Session> all = new ConcurrentLinkedQueue<>();
 
     SshGuests(LoginWatch journal) {
         this.journal = journal;
@@ -33,13 +36,21 @@ final class SshGuests implements SessionListener {
     @Override
     public void sessionCreated(Session session) {
         all.add(session);
-        long strangers = all.stream().filter(each -> !each.isAuthenticated()).count();
-        long neighbours = all.stream()
-                .filter(each -> !each.isAuthenticated() && address(each).equals(address(session)))
-                .count();
-        if (all.size() > MOST || strangers > MOST_STRANGERS || neighbours > MOST_STRANGERS_OF_ADDRESS) {
-            end(session, "many are connected to this node already; try again in a moment");
+        List<Session> strangers =
+                all.stream().filter(each -> !each.isAuthenticated()).toList();
+        List<Session> neighbours = strangers.stream()
+                .filter(each -> address(each).equals(address(session)))
+                .toList();
+        if (neighbours.size() > MOST_STRANGERS_OF_ADDRESS) {
+            displace(neighbours.get(0));
+        } else if (!strangers.isEmpty() && (all.size() > MOST || strangers.size() > MOST_STRANGERS)) {
+            displace(strangers.get(0));
         }
+    }
+
+    private void displace(Session session) {
+        all.remove(session);
+        end(session, "too many connections to this node; try again in a moment");
     }
 
     private static String address(Session session) {

@@ -1,5 +1,6 @@
 package org.trestle.node.ssh;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import org.trestle.auth.accounts.SshAccess;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Commands;
@@ -40,6 +42,7 @@ public final class SshService implements Capability {
     private static final long IDLE_SECONDS = 60;
 
     private final Parts parts;
+    private final TaskMonitor monitor;
     private final SshPlace place;
     private final SshCallers callers;
     private final ExecutorService threads = threads();
@@ -67,7 +70,8 @@ public final class SshService implements Capability {
             FileArea files,
             Suggestions.Values values) {}
 
-    public SshService(Parts parts) {
+    public SshService(Parts parts, MeterRegistry registry) {
+        this.monitor = new TaskMonitor("ssh-port", registry);
         this.parts = parts;
         this.place = parts.place();
         this.callers = new SshCallers(parts.operators(), parts.access());
@@ -115,6 +119,9 @@ public final class SshService implements Capability {
             return; // On its way into a cluster a node has forgotten everybody, and does not know yet whom that one
             // has.
         }
+        if (!wanted) {
+            monitor.succeeded();
+        }
         if (door != null) {
             door.keepOnly(callers);
         }
@@ -137,6 +144,7 @@ public final class SshService implements Capability {
             door = SshDoor.open(
                     addresses, place.port(), new SshDoor.Parts(place.key(), logins, parts.journal(), shell, threads));
             place.tell("open");
+            monitor.succeeded();
             log.info(
                     "listening for SSH on {} port {}; this node's key is {}",
                     parts.config().listen().address(),
@@ -145,6 +153,7 @@ public final class SshService implements Capability {
         } catch (IOException | ConsoleException unusable) {
             place.tell("closed: " + unusable.getMessage() + "; set trestle.listen.ssh to a free port");
             log.warn("SSH is not served: port {} cannot be used: {}", place.port(), unusable.getMessage());
+            monitor.failed(unusable);
         }
     }
 

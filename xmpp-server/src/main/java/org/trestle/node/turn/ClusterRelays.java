@@ -1,5 +1,6 @@
 package org.trestle.node.turn;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Witness;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.turn.credentials.CredentialBook;
 import org.trestle.turn.credentials.Issued;
@@ -34,6 +37,8 @@ import org.trestle.turn.policy.RelayedPorts;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.ExternalServices.Login;
+import org.trestle.xmpp.feature.ExternalServices.Service;
 
 /**
  * The relays of the cluster: tells the others of this node's, and clients of those that can be used. A relay can be used
@@ -53,10 +58,12 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private static final int FULL = 90;
 
     private final Cluster cluster;
+    private final TaskMonitor announcements;
     private final TurnTables tables;
     private final Timers timers;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean telling = new AtomicBoolean();
+    private final AtomicInteger writesWanted = new AtomicInteger();
     private final AtomicBoolean looking = new AtomicBoolean();
     private volatile Supplier<@Nullable RelayAddress> own = () -> null;
     private volatile boolean open = true;
@@ -78,7 +85,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
      */
     public record Names(String certificate, String tlsHost) {}
 
-    public ClusterRelays(Cluster cluster, TurnTables tables, Timers timers) {
+    public ClusterRelays(Cluster cluster, TurnTables tables, Timers timers, MeterRegistry registry) {
+        this.announcements = new TaskMonitor("relay-announcement", registry);
         this.cluster = cluster;
         this.tables = tables;
         this.timers = timers;
@@ -142,8 +150,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
 
     private void look() {
         if (open) {
-            lookNow();
             timers.after(LOOK, this::look);
+            lookNow();
         }
     }
 
@@ -231,6 +239,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
 
     /** Writes this node's row when it is not as it should be, and removes rows of nodes that are no members. */
     private void tell() {
+        int wantedBefore = writesWanted.get();
         NodeId self = cluster.self();
         RelayAddress wanted = own.get();
         RelayAddress written = tables.relays().stream()
@@ -253,16 +262,15 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         if (tables.book().keys().isEmpty()) {
             once(() -> tables.ensureKey(timers.now()));
         }
+        if (writesWanted.get() == wantedBefore) {
+            announcements.succeeded();
+        }
     }
 
     private void once(Supplier<CompletionStage<Void>> write) {
+        writesWanted.incrementAndGet();
         if (telling.compareAndSet(false, true)) {
-            write.get().whenComplete((done, failed) -> {
-                telling.set(false);
-                if (failed != null) {
-                    log.debug("the cluster is told of the relay later: {}", failed.getMessage());
-                }
-            });
+            announcements.watch(write.get()).whenComplete((done, failed) -> telling.set(false));
         }
     }
 

@@ -202,6 +202,10 @@ public final class NodeRelay {
         return server.connections();
     }
 
+    long bufferedBytes() {
+        return server.bufferedBytes();
+    }
+
     /** All allocations of this moment. */
     public CompletionStage<List<AllocationView>> allocations() {
         ConcurrentLinkedQueue<AllocationView> views = new ConcurrentLinkedQueue<>();

@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.net.NetLimits;
 import org.trestle.turn.net.NetSettings;
 import org.trestle.turn.net.NetSettings.Kind;
 import org.trestle.turn.net.NetSettings.Listener;
@@ -44,7 +43,6 @@ final class PlannedRelay {
     }
 
     static NetSettings net(RelayPlan plan) {
-        TurnConfig.Limits limits = plan.config().limits();
         return new NetSettings(
                 listeners(plan),
                 plan.relayIpv4(),
@@ -52,7 +50,7 @@ final class PlannedRelay {
                 Runtime.getRuntime().availableProcessors(),
                 NetSettings.DEFAULT_SOCKET_BUFFER,
                 plan.config().icmp(),
-                NetLimits.DEFAULTS.withConnections(limits.connections(), limits.connectionsPerAddress()),
+                TurnMemory.limits(plan.config()),
                 from -> plan.config().proxies().stream().anyMatch(network -> network.contains(from)));
     }
 

@@ -3,6 +3,8 @@ package org.trestle.node.turn;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.ManagementFactory;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.turn.net.NetLimits;
 
 /**
  * How large the process of a relay should stay. What strangers send makes garbage, and a collector that may have a quarter
@@ -18,7 +20,19 @@ public final class TurnMemory {
     private static final long OF_AN_ALLOCATION = 8 << 10;
     private static final long OF_A_CONNECTION = 16 << 10;
 
+    private static final long HEAP_BYTES_PER_CONNECTION = 64 << 10;
+    private static final long HEAP_BYTES_PER_UNAUTHENTICATED = 256 << 10;
+
     private TurnMemory() {}
+
+    /** Returns the configured limits, reduced to what the memory of this process allows. */
+    static NetLimits limits(TurnConfig config) {
+        long heap = NodeMemory.heapPercent(100);
+        int connections = (int) Math.min(config.limits().connections(), heap / HEAP_BYTES_PER_CONNECTION);
+        return NetLimits.DEFAULTS
+                .withConnections(connections, config.limits().connectionsPerAddress())
+                .withMemory((int) (heap / HEAP_BYTES_PER_UNAUTHENTICATED), NodeMemory.directPercent(5));
+    }
 
     /** Bytes of heap that a relay with these limits should do with. */
     static long wanted(int allocations, int connections) {

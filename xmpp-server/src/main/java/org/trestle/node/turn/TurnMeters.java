@@ -5,10 +5,16 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.turn.net.NetCounters;
+import org.trestle.turn.net.NetLimits;
 import org.trestle.turn.relay.DropReason;
 import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayCounters;
@@ -48,6 +54,43 @@ public final class TurnMeters implements AutoCloseable {
                 sockets(count);
             }
         }
+        budgets();
+    }
+
+    /** The relay enforces these limits itself and has its own counters, so the refusals are copied when the use is read. */
+    private void budgets() {
+        NetLimits limits = TurnMemory.limits(turn.config());
+        budget(
+                Resource.TURN_CONNECTIONS,
+                turn::connections,
+                limits.maxConnections(),
+                NetCounters.Count.REFUSED_TOTAL,
+                NetCounters.Count.DISPLACED);
+        budget(Resource.TURN_BUFFERS, turn::bufferedBytes, limits.bufferBytes(), NetCounters.Count.SHED);
+        budget(
+                Resource.TURN_ALLOCATIONS,
+                () -> Arrays.stream(Transport.values())
+                        .mapToLong(turn::allocations)
+                        .sum(),
+                turn.config().quotas().allocations());
+    }
+
+    private void budget(Resource resource, LongSupplier used, long limit, NetCounters.Count... refusals) {
+        AtomicLong copied = new AtomicLong();
+        Budget.observe(
+                resource,
+                () -> {
+                    long total = turn.netCounters().stream()
+                            .flatMapToLong(loop -> Arrays.stream(refusals).mapToLong(loop::get))
+                            .sum();
+                    // The counters start at zero again when the relay is restarted.
+                    long added = Math.max(0, total - copied.getAndSet(total));
+                    registry.counter(Budget.REFUSED_METER, Budget.TAG, resource.id())
+                            .increment((double) added);
+                    return used.getAsLong();
+                },
+                () -> limit,
+                registry);
     }
 
     private void count(String name, String tag, String value, ToLongFunction<RelayCounters> counter) {

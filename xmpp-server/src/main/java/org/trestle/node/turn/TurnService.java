@@ -137,14 +137,12 @@ public final class TurnService implements TurnControl {
     /** The files of the relay's certificate may have been renewed. Only in turn of the node's changes. */
     public void renew() {
         NodeState.Certificate newer = identity.follow(state());
-        if (newer != null) {
-            TurnState after = state().withCertificate(newer);
-            try {
+        parts.changes().unattended("relay-certificate-renewal", () -> {
+            if (newer != null) {
+                TurnState after = state().withCertificate(newer);
                 parts.changes().keep(parts.changes().now().withTurn(after), () -> relay.change(after));
-            } catch (ConsoleException refused) {
-                log.warn("the relay's certificate is not renewed: {}", refused.getMessage());
             }
-        }
+        });
     }
 
     @Override
@@ -349,5 +347,14 @@ public final class TurnService implements TurnControl {
     int connections() {
         NodeRelay running = relay.relay();
         return running == null ? 0 : running.connections();
+    }
+
+    long bufferedBytes() {
+        NodeRelay running = relay.relay();
+        return running == null ? 0 : running.bufferedBytes();
+    }
+
+    TurnConfig config() {
+        return config;
     }
 }

@@ -70,9 +70,9 @@ public final class Watch implements AutoCloseable {
         if (closed) {
             return;
         }
+        next = timers.after(Samples.EACH, this::look);
         samples.take(timers.now());
         loads();
-        next = timers.after(Samples.EACH, this::look);
     }
 
     List<Bridges.Place> places() {

@@ -62,13 +62,11 @@ public final class XmppSwitch implements XmppControl {
     /** Certificates may have been renewed: reads them again, for all that shows them. Only in turn. */
     public void renew() {
         NodeState.Certificate newer = parts.keys().follow(state());
-        if (newer != null) {
-            try {
+        parts.changes().unattended("certificate-renewal", () -> {
+            if (newer != null) {
                 parts.changes().keep(state().withCertificate(newer), () -> {});
-            } catch (ConsoleException unwritable) {
-                log.warn("the node's certificate is not renewed: {}", unwritable.getMessage());
             }
-        }
+        });
         reloadKeys();
     }
 

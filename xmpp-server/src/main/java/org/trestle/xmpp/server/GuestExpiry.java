@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Guests;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Role;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -31,6 +32,7 @@ final class GuestExpiry implements AutoCloseable {
     private final Cluster cluster;
     private final Guests guests;
     private final Timers timers;
+    private final TaskMonitor monitor;
     private final Counter removed;
     private final MeterRegistry registry;
     private final Gauge gauge;
@@ -42,6 +44,7 @@ final class GuestExpiry implements AutoCloseable {
         this.guests = new Guests(cluster.tables());
         this.timers = timers;
         this.registry = registry;
+        this.monitor = new TaskMonitor("guest-expiry", registry);
         this.swept = timers.nanos();
         this.removed = registry.counter("xmpp.guests.removed");
         this.gauge = Gauge.builder("xmpp.guests", guests, Guests::size).register(registry);
@@ -73,11 +76,15 @@ final class GuestExpiry implements AutoCloseable {
     private void ended() {
         Instant next = guests.next();
         Instant now = timers.now();
-        if (next == null || now.isBefore(next) || !cluster.serving()) {
+        if (next == null || now.isBefore(next)) {
+            monitor.succeeded();
+            return;
+        }
+        if (!cluster.serving()) {
             return;
         }
         if (!now.isBefore(next.plus(PATIENCE)) || cluster.status().role() == Role.LEADER) {
-            guests.removeEnded(now).whenComplete((count, failed) -> {
+            monitor.watch(guests.removeEnded(now)).whenComplete((count, failed) -> {
                 // What fails now is tried again at the next tick.
                 if (failed == null) {
                     removed.increment(count);

@@ -1,12 +1,16 @@
 package org.trestle.net.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -28,6 +32,8 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.net.Transports;
 import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
@@ -181,6 +187,24 @@ final class HttpBuffersTest {
         }
         await(() -> shed(Resource.INPUT_BUFFERS) >= 4);
         assertEquals("200", status(send(get("/", ""))));
+    }
+
+    @Test
+    void closesConnectionThatDoesNotReadInTime() {
+        EmbeddedChannel stalled = new EmbeddedChannel() {
+            @Override
+            protected void doWrite(ChannelOutboundBuffer pending) {}
+        };
+        stalled.freezeTime();
+        BufferGuard.install(stalled, budgets);
+        server.take(stalled, new PortService.Caller(true, port.address(), port.address(), PortService.Balancer.NONE));
+        stalled.writeInbound(Unpooled.copiedBuffer(get("/", "Connection: close\r\n"), StandardCharsets.US_ASCII));
+        assertTrue(stalled.isOpen());
+        stalled.advanceTimeBy(5, TimeUnit.MINUTES);
+        stalled.runScheduledPendingTasks();
+        stalled.runPendingTasks();
+        assertFalse(stalled.isOpen());
+        assertEquals(1, server.counters().total(HttpEvent.TIMED_OUT));
     }
 
     @Test

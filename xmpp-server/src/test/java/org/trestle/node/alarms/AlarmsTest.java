@@ -238,4 +238,16 @@ final class AlarmsTest implements Timers {
         return new BridgeAlarms(
                 callBridges, () -> List.of("example.com"), directory, journal::refusals, settled, this::now);
     }
+
+    @Test
+    void failingSourceRaisesAlarmAndHidesNoOthers() {
+        Alarm alarm = new Alarm("type", "about", "error", "words", "cure");
+        Alarms.Source broken = () -> {
+            throw new IllegalStateException("broken");
+        };
+        Alarms alarms = new Alarms(List.of(broken, () -> List.of(alarm)), this);
+        assertEquals(
+                List.of(Alarm.TASK_FAILING, "type"),
+                alarms.active().stream().map(each -> each.alarm().type()).toList());
+    }
 }

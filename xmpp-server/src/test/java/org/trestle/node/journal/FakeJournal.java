@@ -1,5 +1,6 @@
 package org.trestle.node.journal;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -42,6 +43,6 @@ public final class FakeJournal {
         } catch (IOException unwritable) {
             throw new UncheckedIOException(unwritable);
         }
-        return new Journal(data, cluster, node -> "", timers, Runnable::run);
+        return new Journal(data, cluster, node -> "", timers, Runnable::run, new SimpleMeterRegistry());
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,7 +59,7 @@ final class ClusterRelaysTest {
     private boolean serving = true;
     private @Nullable Witness witness;
     private @Nullable Consumer<Boolean> toldOfServing;
-    private final ClusterRelays relays = new ClusterRelays(new Three(), tables, new Still());
+    private final ClusterRelays relays = new ClusterRelays(new Three(), tables, new Still(), new SimpleMeterRegistry());
     private final List<String> told = new ArrayList<>();
 
     @BeforeEach
@@ -335,7 +336,7 @@ final class ClusterRelaysTest {
     @Test
     void aNodeThatIsLostAndARelayThatTakesNobodyAreToldSoon() {
         SimTimers time = new SimTimers();
-        ClusterRelays looking = new ClusterRelays(new Three(), tables, time);
+        ClusterRelays looking = new ClusterRelays(new Three(), tables, time, new SimpleMeterRegistry());
         looking.begin(() -> null);
         assertEquals(Set.of("10.61.7.2", "10.61.7.3"), hosts(looking));
         down.add(SECOND);
@@ -354,7 +355,7 @@ final class ClusterRelaysTest {
     void aFirstNodeHasAKeyAtOnce() {
         SimTimers time = new SimTimers();
         serving = false;
-        ClusterRelays first = new ClusterRelays(new Three(), tables, time);
+        ClusterRelays first = new ClusterRelays(new Three(), tables, time, new SimpleMeterRegistry());
         first.begin(() -> TestRelays.relay(SELF, "10.61.7.1", 3478, 5349, true, 0));
         assertNull(first.login("alice@example.com"));
         serving = true;

@@ -1,5 +1,6 @@
 package org.trestle.node.alarms.out;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,6 +20,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.Alarms;
@@ -35,6 +37,7 @@ public final class AlarmsOut implements AutoCloseable {
     private static final int WAITING = 64;
 
     private final OutConfig config;
+    private final TaskMonitor recording;
     private final String node;
     private final Cluster cluster;
     private final Alarms alarms;
@@ -44,12 +47,14 @@ public final class AlarmsOut implements AutoCloseable {
     private final Map<String, Instant> over = new HashMap<>();
     private final Executor thread;
     private boolean lonely;
+    private long commits;
     private volatile boolean closed;
 
     /** What a way has answered to a test. */
     record Answer(String way, boolean works, String words) {}
 
-    public AlarmsOut(OutConfig config, String node, Cluster cluster, Alarms alarms, Timers timers) {
+    public AlarmsOut(
+            OutConfig config, String node, Cluster cluster, Alarms alarms, Timers timers, MeterRegistry registry) {
         this(
                 config,
                 node,
@@ -61,7 +66,8 @@ public final class AlarmsOut implements AutoCloseable {
                                 Stream.ofNullable(config.webhook()).map(WebhookWay::new))
                         .flatMap(each -> each.map(Way.class::cast))
                         .toList(),
-                thread());
+                thread(),
+                registry);
     }
 
     private static Executor thread() {
@@ -82,21 +88,24 @@ public final class AlarmsOut implements AutoCloseable {
             Alarms alarms,
             Timers timers,
             List<Way> ways,
-            Executor thread) {
+            Executor thread,
+            MeterRegistry registry) {
+        this.recording = new TaskMonitor("alarm-recording", registry);
         this.config = config;
         this.node = node;
         this.cluster = cluster;
         this.alarms = alarms;
         this.timers = timers;
-        this.ways = ways;
+        this.ways =
+                ways.stream().<Way>map(way -> new MonitoredWay(way, registry)).toList();
         this.thread = thread;
-        this.messenger = new Messenger(ways, config.perHour(), timers, thread);
+        this.messenger = new Messenger(this.ways, config.perHour(), timers, thread);
     }
 
     void begin() {
         if (!ways.isEmpty() && !closed) {
-            look();
             timers.after(LOOK, this::begin);
+            look();
         }
     }
 
@@ -106,6 +115,7 @@ public final class AlarmsOut implements AutoCloseable {
         if (!cluster.serving()) {
             return;
         }
+        long commitsBefore = commits;
         Map<String, Row> told = cluster.tables().rows(TABLE).stream().collect(Collectors.toMap(Row::key, row -> row));
         for (Active each : active) {
             boolean lasts = each.age().compareTo(config.gather()) >= 0;
@@ -126,6 +136,9 @@ public final class AlarmsOut implements AutoCloseable {
                         Change.of().delete(TABLE, row.key(), row.version()).build(),
                         notice(Notice.Event.ENDED, row.key(), alarm(row)));
             }
+        }
+        if (commits == commitsBefore) {
+            recording.succeeded();
         }
     }
 
@@ -161,7 +174,8 @@ public final class AlarmsOut implements AutoCloseable {
     }
 
     private void commit(Change change, Notice notice) {
-        cluster.tables().commit(change).thenAccept(outcome -> {
+        commits++;
+        recording.watch(cluster.tables().commit(change)).thenAccept(outcome -> {
             if (outcome.applied()) {
                 messenger.send(notice);
             }

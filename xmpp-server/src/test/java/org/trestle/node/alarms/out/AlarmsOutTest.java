@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -31,6 +32,7 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.Alarms;
+import org.trestle.node.alarms.TaskAlarms;
 
 /** What is sent, to servers of this test. */
 final class AlarmsOutTest {
@@ -140,7 +142,8 @@ final class AlarmsOutTest {
                             return "";
                         }
                     }),
-                    Runnable::run));
+                    Runnable::run,
+                    new SimpleMeterRegistry()));
         }
         nodes.forEach(AlarmsOut::begin);
         timers.advance(Duration.ofSeconds(20));
@@ -205,5 +208,17 @@ final class AlarmsOutTest {
         timers.advance(Duration.ofHours(1));
         messenger.send(notice(6));
         assertEquals("id6 3", taken.get(2));
+    }
+
+    @Test
+    void undeliverableNotificationRaisesAlarm() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        Path unreadable = directory.resolve("missing-secret");
+        Way way = new MonitoredWay(
+                new WebhookWay(new OutConfig.Webhook(URI.create("http://127.0.0.1:1/"), null, unreadable)), registry);
+        assertThrows(IOException.class, () -> way.send(notice(1)));
+        assertEquals(
+                "node/alarm-webhook",
+                new TaskAlarms("node", registry).now().get(0).about());
     }
 }

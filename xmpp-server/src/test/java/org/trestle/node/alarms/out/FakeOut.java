@@ -1,5 +1,6 @@
 package org.trestle.node.alarms.out;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
@@ -34,6 +35,7 @@ public final class FakeOut {
                 List.of(
                         way("mail by mail.example.com:587", "250 2.0.0 Ok: queued as 4F1"),
                         way("webhook chat.example.com", "status 204")),
-                Runnable::run);
+                Runnable::run,
+                new SimpleMeterRegistry());
     }
 }

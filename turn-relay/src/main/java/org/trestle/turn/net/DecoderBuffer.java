@@ -1,4 +1,4 @@
-package org.trestle.net.buffer;
+package org.trestle.turn.net;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Measures the buffer in which a netty decoder keeps an incomplete frame. Confined to the connection's event loop. */
-final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
+public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
     private final ByteToMessageDecoder decoder;
     private final BooleanSupplier reading;
 
@@ -18,7 +18,7 @@ final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
     private int bytes;
 
     /** @param reading whether a read is in progress, at the end of which {@link #bytes} is called */
-    DecoderBuffer(ByteToMessageDecoder decoder, BooleanSupplier reading) {
+    public DecoderBuffer(ByteToMessageDecoder decoder, BooleanSupplier reading) {
         this.decoder = decoder;
         this.reading = reading;
     }
@@ -61,7 +61,7 @@ final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
     }
 
     /** Returns the size of the buffer, or 0 once the decoder has been removed from the pipeline. */
-    int bytes(ChannelPipeline pipeline) {
+    public int bytes(ChannelPipeline pipeline) {
         settle();
         if (bytes > 0 && pipeline.context(decoder) == null) {
             bytes = 0;
@@ -69,7 +69,7 @@ final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
         return bytes;
     }
 
-    boolean isRemoved(ChannelPipeline pipeline) {
+    public boolean isRemoved(ChannelPipeline pipeline) {
         return latest == null && pipeline.context(decoder) == null;
     }
 }

@@ -1,0 +1,199 @@
+package org.trestle.turn.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the unread output and incomplete input of the TCP and TLS connections of one loop. When the loop's share is exceeded, it
+ * closes the connections without an allocation first, and the largest among equals. Confined to the loop, except {@link #used}.
+ */
+final class StreamBuffers {
+    /** A connection that holds no more than this is not tracked. */
+    private static final int FREE_BYTES = 4096;
+
+    /** A splice stops reading at the write limit, and can overshoot it by one read. */
+    private static final int MAX_OVERSHOOT_BYTES = 256 * 1024;
+
+    private final long limit;
+    private final long maxUnreadBytes;
+    private final NetCounters counters;
+    private final Set<Tracker> tracked = new HashSet<>();
+    private final AtomicLong used = new AtomicLong();
+
+    StreamBuffers(long limit, int writeBufferBytes, NetCounters counters) {
+        this.limit = limit;
+        this.maxUnreadBytes = (long) writeBufferBytes + MAX_OVERSHOOT_BYTES;
+        this.counters = counters;
+    }
+
+    long used() {
+        return used.get();
+    }
+
+    /** Starts to measure a connection of this loop. */
+    void watch(Channel channel) {
+        Tracker tracker = new Tracker(channel);
+        channel.pipeline().addFirst(tracker);
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            tracker.watch(tls);
+        }
+    }
+
+    /** Measures the tracked connections again, since a socket drains without an event. */
+    void refresh() {
+        List.copyOf(tracked).forEach(Tracker::measure);
+    }
+
+    /** Frees a quarter of the limit, so that this does not run again for each packet. */
+    private void shed() {
+        refresh();
+        if (used() <= limit) {
+            return;
+        }
+        List<Tracker> order = new ArrayList<>(tracked);
+        order.sort(Comparator.comparing(Tracker::isAuthenticated).thenComparingLong(tracker -> -tracker.charged));
+        for (int i = 0; i < order.size() && used() > limit - limit / 4; i++) {
+            order.get(i).close();
+        }
+    }
+
+    /** The first handler of a pipeline, where it also sees what TLS writes on its own. */
+    final class Tracker extends ChannelDuplexHandler {
+        private final Channel channel;
+        private @Nullable DecoderBuffer records;
+        private @Nullable StreamClient client;
+        private @Nullable ChannelHandlerContext context;
+        private long charged;
+        private boolean backlog;
+        private boolean reading;
+        private boolean closed;
+
+        private Tracker(Channel channel) {
+            this.channel = channel;
+        }
+
+        void watch(SslHandler tls) {
+            records = new DecoderBuffer(tls, () -> reading);
+            tls.setCumulator(records);
+        }
+
+        void watch(StreamClient stream) {
+            client = stream;
+        }
+
+        /** Measures the connection to a peer in the same budget. */
+        void watchPeer(Channel peer) {
+            if (peer.eventLoop().inEventLoop()) {
+                StreamBuffers.this.watch(peer);
+            }
+        }
+
+        private boolean isAuthenticated() {
+            return client == null
+                    ? channel.pipeline().get(Splice.class) != null
+                    : client.leg().isKept();
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext added) {
+            context = added;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext here, Object message) {
+            if (closed) {
+                ReferenceCountUtil.release(message);
+                return;
+            }
+            reading = true;
+            try {
+                here.fireChannelRead(message);
+            } finally {
+                reading = false;
+                check();
+            }
+        }
+
+        /** The channel counts readable bytes, so a buffer that has to wait must not be much larger than its content. */
+        @Override
+        public void write(ChannelHandlerContext here, Object message, ChannelPromise promise) {
+            if (backlog && message instanceof ByteBuf bytes && bytes.capacity() > 2 * bytes.readableBytes()) {
+                ByteBuf exact = here.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
+                bytes.release();
+                here.write(exact, promise);
+            } else {
+                here.write(message, promise);
+            }
+        }
+
+        @Override
+        public void flush(ChannelHandlerContext here) {
+            here.flush();
+            backlog = unread() > 0;
+            if (!reading) {
+                check();
+            }
+        }
+
+        private long unread() {
+            ChannelOutboundBuffer outbound = channel.unsafe().outboundBuffer();
+            return outbound == null ? 0 : outbound.totalPendingWriteBytes();
+        }
+
+        private void check() {
+            measure();
+            if (charged > 0 && unread() > maxUnreadBytes) {
+                close();
+            } else if (charged > 0 && used() > limit) {
+                shed();
+            }
+        }
+
+        private void measure() {
+            long bytes = unread()
+                    + (records == null ? 0 : records.bytes(channel.pipeline()))
+                    + (client == null ? 0 : client.heldBytes());
+            long charge = closed || bytes <= FREE_BYTES ? 0 : bytes;
+            if (charge != charged) {
+                used.addAndGet(charge - charged);
+                charged = charge;
+                if (charge == 0) {
+                    tracked.remove(this);
+                } else {
+                    tracked.add(this);
+                }
+            }
+        }
+
+        /** Closes from the head of the pipeline, because TLS would wait for the peer to read, and in a later task. */
+        private void close() {
+            ChannelHandlerContext here = context;
+            if (!closed && here != null) {
+                closed = true;
+                measure();
+                counters.add(NetCounters.Count.SHED, 1);
+                channel.eventLoop().execute(here::close);
+            }
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext here) {
+            closed = true;
+            measure();
+        }
+    }
+}

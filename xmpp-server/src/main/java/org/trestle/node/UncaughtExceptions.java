@@ -1,0 +1,28 @@
+package org.trestle.node;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.TaskMonitor;
+
+/**
+ * Logs every exception that ends a thread or a task of an executor, and raises an alarm that stays until the node is restarted.
+ * The JVM would print it to standard error, outside the log and its rate limit.
+ */
+final class UncaughtExceptions implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(UncaughtExceptions.class);
+
+    private final Thread.@Nullable UncaughtExceptionHandler previous = Thread.getDefaultUncaughtExceptionHandler();
+
+    UncaughtExceptions(TaskMonitor monitor) {
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+            LOG.error("internal error in thread {}", thread.getName(), failure);
+            monitor.failed(failure);
+        });
+    }
+
+    @Override
+    public void close() {
+        Thread.setDefaultUncaughtExceptionHandler(previous);
+    }
+}
