@@ -131,6 +131,7 @@ final class AccountImport {
             if (row == null) {
                 change.put(TableAccounts.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedNames.requireClean(change, account.getKey());
+                deleteLeftovers(change, account.getKey());
                 OtherForm.write(change, account.getKey(), account.getValue(), tables);
                 fresh++;
             } else if (Arrays.equals(row.value(), value)) {
@@ -158,6 +159,15 @@ final class AccountImport {
                 .exceptionallyCompose(failure -> attempt < ATTEMPTS && mayPass(Failures.cause(failure))
                         ? commit(batch, attempt + 1)
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Rows that were written while a former account of this name was being deleted must not pass to the new one. */
+    private void deleteLeftovers(Change.Builder change, String jid) {
+        for (Row leftover : new Belongings(tables).of(jid)) {
+            if (!leftover.table().equals(OtherForm.TABLE)) {
+                change.delete(leftover.table(), leftover.key());
+            }
+        }
     }
 
     /** A leader is there again in a moment; room is not. */

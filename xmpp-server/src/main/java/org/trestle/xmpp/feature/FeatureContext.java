@@ -67,6 +67,12 @@ public interface FeatureContext {
     /** Others depend on the programs that have these accounts, see {@link StreamFeatures#isNeeded}. */
     void needs(Predicate<BareJid> accounts);
 
+    /** Forbids in-band registration at these domains, because an account there carries rights. */
+    void reserveDomains(Predicate<String> domains);
+
+    /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
+    boolean isReserved(String domain);
+
     /** See {@link StreamFeatures#isSoonMissed}. */
     void missesSoon(Predicate<BareJid> accounts);
 

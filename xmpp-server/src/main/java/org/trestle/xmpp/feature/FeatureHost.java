@@ -56,6 +56,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
     private final Discovery discovery = new Discovery();
+    private volatile Predicate<String> reserved = domain -> false;
     private final StreamOffers offers = new StreamOffers();
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
 
@@ -186,6 +187,16 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     @Override
     public void needs(Predicate<BareJid> accounts) {
         offers.needs(accounts);
+    }
+
+    @Override
+    public void reserveDomains(Predicate<String> domains) {
+        reserved = reserved.or(domains);
+    }
+
+    @Override
+    public boolean isReserved(String domain) {
+        return reserved.test(domain);
     }
 
     @Override

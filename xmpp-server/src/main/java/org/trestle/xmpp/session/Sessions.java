@@ -58,6 +58,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final Returning returning;
     private final Subscription ofReturning;
     private final AtomicInteger count = new AtomicInteger();
+    private final RecentDeletions deletions = new RecentDeletions();
     private volatile boolean open = true;
     private volatile @Nullable String elsewhere;
 
@@ -140,6 +141,16 @@ public final class Sessions implements StreamHost, AutoCloseable {
     @Override
     public SaslMechanisms mechanisms() {
         return mechanisms;
+    }
+
+    @Override
+    public long accountDeletions() {
+        return deletions.count();
+    }
+
+    @Override
+    public boolean isDeletedSince(BareJid account, long seen) {
+        return deletions.isDeletedSince(account.toString(), seen);
     }
 
     @Override
@@ -284,6 +295,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         if (before == null || after != null) {
             return;
         }
+        deletions.add(before.key());
         for (Binding binding : cluster.directory().bindings(before.key())) {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));

@@ -39,6 +39,9 @@ final class ClientProtocol implements Protocol {
     private State state = State.HEADER;
     private @Nullable String domain;
     private @Nullable BareJid account;
+    /** The number of account deletions at the start of the authentication. */
+    private long deletionsSeen;
+
     /** What SASL was offered on this stream; null when it was not. */
     private @Nullable SaslOffer offer;
 
@@ -169,6 +172,9 @@ final class ClientProtocol implements Protocol {
         } else if (offer == null) {
             sasl.refuseWithoutTls();
         } else {
+            if (tag.name().equals("auth")) {
+                deletionsSeen = host.accountDeletions();
+            }
             sasl.child(child, host.mechanisms(), offer);
         }
     }
@@ -204,7 +210,19 @@ final class ClientProtocol implements Protocol {
         stream.restart();
     }
 
+    /** Closes the stream if its account was deleted before it had a session, which the deletion would have ended. */
+    private boolean closeIfDeleted() {
+        boolean deleted = account != null && host.isDeletedSince(account, deletionsSeen);
+        if (deleted) {
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "this account was removed"));
+        }
+        return deleted;
+    }
+
     private void unbound(Token.Child child) {
+        if (closeIfDeleted()) {
+            return;
+        }
         BareJid known = account;
         if (known != null && Acknowledgements.isOne(child.tag())) {
             managed(child.tag(), known);
@@ -239,6 +257,7 @@ final class ClientProtocol implements Protocol {
                 host.welcome(bound.jid()).forEach(stream::answer);
                 stream.answer(ResourceBinding.result(iq, bound.jid()));
             });
+            closeIfDeleted();
         } else if (result instanceof BindResult.Refused refused) {
             String text = refused.error().text();
             host.logins()

@@ -26,6 +26,16 @@ public interface StreamHost {
 
     SaslMechanisms mechanisms();
 
+    /** Returns the number of account deletions that this node has seen. */
+    default long accountDeletions() {
+        return 0;
+    }
+
+    /** Whether the account may have been deleted after {@link #accountDeletions} returned {@code seen}. */
+    default boolean isDeletedSince(BareJid account, long seen) {
+        return false;
+    }
+
     /** Who is told of logins. */
     default LoginWatch logins() {
         return LoginWatch.NONE;

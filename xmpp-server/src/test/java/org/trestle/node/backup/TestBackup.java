@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.shell.ConsoleException;
 
@@ -14,13 +16,39 @@ import org.trestle.node.shell.ConsoleException;
 public final class TestBackup {
     private static final String PASSPHRASE = "correct horse battery";
 
+    private static final Contents CONTENTS = new Contents(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
+
     private final byte[] file;
 
     public TestBackup(Tables tables) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Contents contents = new Contents(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
-        BackupWriter.write(out, Seal.of(PASSPHRASE, new SecureRandom()), contents, tables.image());
+        BackupWriter.write(out, Seal.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
         file = out.toByteArray();
+    }
+
+    private TestBackup(byte[] file) {
+        this.file = file;
+    }
+
+    /** Returns a backup as earlier releases wrote it, with temporary rooms and occupants. */
+    public static TestBackup withLiveRooms(Tables tables) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        SealedOutput sealed = new SealedOutput(file, Seal.of(PASSPHRASE, new SecureRandom()));
+        BackupWriter.FORMAT.write(sealed, out -> {
+            CONTENTS.write(out);
+            for (String table : List.of("users", "room-events", "room-occupants", "rooms")) {
+                out.writeUTF(table);
+                for (Row row : tables.rows(table)) {
+                    out.writeBoolean(true);
+                    out.writeUTF(row.key());
+                    ByteFormat.bytes(out, row.value());
+                }
+                out.writeBoolean(false);
+            }
+            out.writeUTF("");
+        });
+        sealed.close();
+        return new TestBackup(file.toByteArray());
     }
 
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */

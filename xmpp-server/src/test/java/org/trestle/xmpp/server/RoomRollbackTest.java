@@ -75,6 +75,19 @@ final class RoomRollbackTest extends RoomScene {
     }
 
     @Test
+    void theLiveRoomsOfAnOlderBackupAreIgnored() throws Exception {
+        says(alice, "before");
+        TestBackup backup = TestBackup.withLiveRooms(tables());
+        leave(bob, "bob");
+
+        backup.apply(tables(), true);
+
+        assertNull(tables().get("room-occupants", ROOM + "/bob"));
+        LocalTables fresh = new LocalTables();
+        assertEquals(0, backup.apply(fresh, false));
+    }
+
+    @Test
     void occupantsFollowTheRestoredAffiliations() throws Exception {
         setting("persistentroom", "1");
         affiliate("bob", "member");

@@ -15,6 +15,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
 import org.trestle.xmpp.feature.jitsi.token.TokenRules;
+import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.RoomRules;
 import org.trestle.xmpp.feature.muc.Rooms;
@@ -61,6 +62,9 @@ public final class JitsiFeature implements Feature {
         ServiceDesk desk = new ServiceDesk(setups, rooms, services, context.switchboard());
         context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, desk)));
         context.needs(account -> setups.all().stream().anyMatch(each -> each.isHelper(account)));
+        context.reserveDomains(domain -> setups.all().stream()
+                .anyMatch(each -> each.hasHelpers(domain)
+                        || (each.domain().equals(domain) && TokenTerms.of(tables, domain) != null)));
         context.missesSoon(account ->
                 setups.all().stream().anyMatch(each -> each.isHelper(account) || each.hasPeople(account.domain())));
         context.discovery().identities(domain -> identities(setups.at(domain)));

@@ -55,9 +55,12 @@ public record Setup(String domain, String rooms, String breweries) {
 
     /** Focus, bridges, and the browsers that record or write along, which have a domain that clients do not show. */
     public boolean isHelper(Jid who) {
-        return who.domain().equals(helpers())
-                || who.domain().equals("recorder." + domain)
-                || who.domain().equals("hidden." + domain);
+        return hasHelpers(who.domain());
+    }
+
+    /** Whether the accounts of this domain are helpers. */
+    boolean hasHelpers(String at) {
+        return at.equals(helpers()) || at.equals("recorder." + domain) || at.equals("hidden." + domain);
     }
 
     public boolean isFocus(Jid who) {

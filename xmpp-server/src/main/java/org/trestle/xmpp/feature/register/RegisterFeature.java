@@ -56,7 +56,7 @@ public final class RegisterFeature implements Feature {
         context.stranger(
                 "query",
                 NAMESPACE,
-                (domain, request, peer) -> isOpen(site)
+                (domain, request, peer) -> isOpen(site) && !context.isReserved(domain)
                         ? fresh.answer(domain, request, peer)
                         : CompletableFuture.completedFuture(refusal(
                                 request,
