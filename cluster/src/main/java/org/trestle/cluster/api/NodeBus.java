@@ -49,10 +49,10 @@ public interface NodeBus {
     Verdict send(NodeId node, ByteBuf frame);
 
     /**
-     * Returns whether the node's budget for frames in flight has room for a frame of this size and priority, and records a refusal
-     * if it has not. A caller asks before it sends on behalf of a peer. Thread-safe.
+     * Returns whether the link to {@code node} and the budget of all links have room for a frame of this size and priority, and records a
+     * refusal if they have not. A caller asks before it sends on behalf of a peer. Thread-safe.
      */
-    default boolean admits(int bytes, Priority priority) {
+    default boolean admits(NodeId node, int bytes, Priority priority) {
         return true;
     }
 

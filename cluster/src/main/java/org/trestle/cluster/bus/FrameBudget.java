@@ -38,9 +38,9 @@ final class FrameBudget {
      * Returns whether a queue may take another frame. A queue may hold no more than remains free, so the queues for a node that has
      * failed cannot starve those for the other nodes.
      */
-    boolean admits(int bytes, long queuedBytes, int queuedFrames) {
+    boolean admits(int bytes, long queuedBytes, int queuedFrames, Priority priority) {
         long queued = queuedBytes + (long) queuedFrames * OVERHEAD_BYTES;
-        boolean admitted = budget.admits(queued + bytes + OVERHEAD_BYTES, Priority.RESERVED);
+        boolean admitted = budget.admits(queued + bytes + OVERHEAD_BYTES, priority);
         if (!admitted) {
             budget.recordRefusal();
         }

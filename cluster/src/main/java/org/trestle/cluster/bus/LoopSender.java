@@ -57,7 +57,7 @@ final class LoopSender {
         if (link == null) {
             return keep ? giveBackLater(sent(node, frame, nowhere)) : refuse(frame);
         }
-        if (!link.fits(frame.readableBytes())) {
+        if (!link.fits(frame.readableBytes(), Priority.RESERVED)) {
             return refuse(frame);
         }
         Outgoing.Sent sent = sent(node, frame, new Tag(epoch, link.receiver(), lane, link.next(), had != null));
@@ -76,6 +76,11 @@ final class LoopSender {
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
         Outgoing.Sent sent = new Outgoing.Sent(node, tagged(frame, nowhere), at, position);
         return giveBackLater(sent) == Verdict.SENT;
+    }
+
+    boolean admits(NodeId node, int bytes, Priority priority) {
+        Outgoing link = links.get(node);
+        return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
     }
 
     /** Runs {@code task} once what is kept now has been given back. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 
 /**
  * What one event loop sends to one node while both are in one epoch: each frame is kept until it is acknowledged, and
@@ -107,9 +108,10 @@ final class Outgoing {
         return told < unacknowledged.size();
     }
 
-    /** Whether there is room for so many bytes more. */
-    boolean fits(int length) {
-        return bytes + length <= MOST && budget.admits(length, bytes, unacknowledged.size());
+    /** Returns whether there is room for a frame of this size and priority. */
+    boolean fits(int length, Priority priority) {
+        return bytes + length <= priority.shareOf(MOST)
+                && budget.admits(length, bytes, unacknowledged.size(), priority);
     }
 
     /** The number that the next frame has. */

@@ -121,8 +121,9 @@ public final class TransportBus implements NodeBus {
     }
 
     @Override
-    public boolean admits(int bytes, Priority priority) {
-        return budget.admits(bytes, priority);
+    public boolean admits(NodeId node, int bytes, Priority priority) {
+        LoopSender sender = sender();
+        return sender.loop().inEventLoop() ? sender.admits(node, bytes, priority) : budget.admits(bytes, priority);
     }
 
     FrameBudget budget() {

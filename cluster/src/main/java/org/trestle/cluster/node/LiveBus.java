@@ -44,9 +44,9 @@ final class LiveBus implements NodeBus {
     }
 
     @Override
-    public boolean admits(int bytes, Priority priority) {
+    public boolean admits(NodeId node, int bytes, Priority priority) {
         NodeBus bus = current;
-        return bus == null || bus.admits(bytes, priority);
+        return bus == null || bus.admits(node, bytes, priority);
     }
 
     @Override

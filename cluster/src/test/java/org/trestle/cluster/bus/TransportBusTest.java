@@ -161,8 +161,9 @@ final class TransportBusTest {
         while (sender.bus.sendOrKeep(B, number(taken)) != Verdict.UNREACHABLE) {
             assertTrue(++taken < 4096, "tiny frames must be charged with their overhead");
         }
-        assertTrue(sender.bus.admits(1000, Priority.ACCOUNT));
-        assertFalse(sender.bus.admits(300_000, Priority.ANONYMOUS));
+        assertFalse(sender.bus.admits(B, 1000, Priority.ACCOUNT));
+        assertTrue(sender.bus.admits(A, 300_000, Priority.ACCOUNT));
+        assertFalse(sender.bus.admits(A, 300_000, Priority.ANONYMOUS));
         assertEquals(Verdict.SENT, sender.bus.sendOrKeep(A, number(7)));
         pass(1000);
         assertEquals(List.of(7), a.received);

@@ -26,7 +26,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
     private final DomainJid domain;
     private final DomainJid server;
     private final Components components;
-    private final Unwritten unwritten = new Unwritten();
+    private final Unwritten unwritten = new Unwritten(memory());
     private final Heard heard = new Heard(true);
     private final Sequence sequence;
     private int pings;
@@ -124,6 +124,11 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         }
         unwritten.add(stanza, source);
         return true;
+    }
+
+    @Override
+    protected long stateBytes() {
+        return heard.footprint();
     }
 
     @Override

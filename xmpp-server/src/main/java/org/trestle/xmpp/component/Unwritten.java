@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.session.EndpointMemory;
 import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -22,7 +23,12 @@ final class Unwritten {
             int number, @Nullable Stanza stanza, @Nullable Source source) {}
 
     private final Deque<Given> all = new ArrayDeque<>();
+    private final EndpointMemory memory;
     private int last;
+
+    Unwritten(EndpointMemory memory) {
+        this.memory = memory;
+    }
 
     boolean isEmpty() {
         return all.isEmpty();
@@ -30,6 +36,7 @@ final class Unwritten {
 
     void add(Stanza stanza, @Nullable Source source) {
         all.add(new Given(++last, stanza, source));
+        memory.retain(stanza);
     }
 
     /** One that is not for the stream, and has its turn behind those that are. */
@@ -45,15 +52,23 @@ final class Unwritten {
     void written(int stanzas) {
         for (Given first = all.peek(); first != null && first.number - stanzas <= 0; first = all.peek()) {
             all.remove();
+            release(first);
             if (first.source != null) {
                 first.source.written();
             }
         }
     }
 
+    private void release(Given given) {
+        if (given.stanza != null) {
+            memory.release(given.stanza);
+        }
+    }
+
     /** Takes out what others have sent. */
     void drain(BiConsumer<Stanza, Source> to) {
         for (Given first = all.poll(); first != null; first = all.poll()) {
+            release(first);
             if (first.stanza != null && first.source != null) {
                 to.accept(first.stanza, first.source);
             }

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
@@ -53,14 +53,17 @@ final class IqTable {
 
     /** What somebody says next may depend on what he has changed in his account: whom he has blocked, say (RFC 6120 10.1). */
     private void inOrder(IqHandler handler, Iq iq, Element child, Source asker) {
-        AtomicBoolean answered = new AtomicBoolean();
+        CompletableFuture<Void> answered = new CompletableFuture<>();
         IqRequest request = request(iq, child, asker);
         handler.handle(new IqRequest(iq, child, reply -> {
-            answered.set(true);
+            answered.complete(null);
             asker.release(answered);
             request.reply().accept(reply);
         }));
-        if (!answered.get()) {
+        if (!answered.isDone()) {
+            if (asker instanceof Endpoint endpoint) {
+                endpoint.onLoop(() -> endpoint.pending(iq, answered));
+            }
             asker.hold(answered); // an answer from another thread releases it in a later task of this loop
         }
     }

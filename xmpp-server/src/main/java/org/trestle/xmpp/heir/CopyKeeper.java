@@ -13,14 +13,17 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.ManagementLimits;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionCopy;
 import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
@@ -33,6 +36,8 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     static final Duration ASKED = Duration.ofSeconds(30);
 
     private static final String AT = " at ";
+    private static final int HANDOVER_SHARE_DIVISOR = 8;
+    private static final Duration RETRY = Duration.ofSeconds(1);
     private static final Duration ROUND = Duration.ofMinutes(1);
 
     private final Cluster cluster;
@@ -41,22 +46,37 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     private final Switchboard switchboard;
     private final Timers timers;
     private final ManagementLimits limits;
-    private final Map<String, SessionCopy> copies = new ConcurrentHashMap<>();
+    private final ReplicaTable copies;
+    private final ReplicaRecovery recovery;
     /** The node that told of each. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
 
-    private final Map<String, CompletableFuture<byte[]>> given = new ConcurrentHashMap<>();
+    private final HandoverCache handovers;
+
+    /** The payload of the previous room stanza, which the replicas of a room's occupants share. Confined to the thread that applies the log. */
+    private @Nullable Payload lastFromLog;
+
     private volatile boolean over;
     private volatile boolean hasServed;
 
     /** {@code limits}: of what waits for a client. */
-    CopyKeeper(Cluster cluster, Endpoints endpoints, Switchboard switchboard, Timers timers, ManagementLimits limits) {
+    CopyKeeper(
+            Cluster cluster,
+            Endpoints endpoints,
+            Switchboard switchboard,
+            Timers timers,
+            ManagementLimits limits,
+            Budget budget,
+            PeerPriorities priorities) {
         this.cluster = cluster;
         this.directory = cluster.directory();
         this.endpoints = endpoints;
         this.switchboard = switchboard;
         this.timers = timers;
         this.limits = limits;
+        this.copies = new ReplicaTable(budget, priorities, this::discarded);
+        this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
+        this.handovers = new HandoverCache(timers, ASKED, budget.limit() / HANDOVER_SHARE_DIVISOR);
     }
 
     @Override
@@ -83,12 +103,14 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
                 synchronized (listener) {
                     listener.hear(frame);
                 }
+                copies.changed(session);
             }
         }
     }
 
     /** On the thread that applies the log. */
     @Override
+    @SuppressWarnings("ReferenceEquality") // Only the same object shares its memory.
     public void tell(String session, Stanza stanza, long entry, int place) {
         SessionCopy known = copies.get(session);
         if (known == null) {
@@ -96,15 +118,42 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         }
         boolean fits;
         synchronized (known) {
-            fits = known.tell(stanza, entry, place, limits);
+            fits = known.tell(stanza, entry, place, stanza.content() == lastFromLog, limits);
         }
-        if (!fits) {
-            copies.remove(session);
-            Binding binding = binding(known, session);
-            if (binding != null && binding.waiting() && binding.node().equals(cluster.self())) {
-                directory.unbind(binding.account(), binding.resource(), session);
-            }
+        lastFromLog = stanza.content();
+        if (fits) {
+            copies.changed(session);
+        } else if (copies.remove(session) != null) {
+            discarded(session, known);
         }
+    }
+
+    /** Ends a session whose only copy was this replica. For any other session, a new replica is requested later. */
+    private void discarded(String session, SessionCopy replica) {
+        Binding binding = binding(replica, session);
+        if (binding == null) {
+            return;
+        }
+        if (binding.waiting() && binding.node().equals(cluster.self())) {
+            end(binding);
+            cluster.bus().loop().execute(() -> {
+                synchronized (replica) {
+                    replica.undelivered(switchboard, session);
+                }
+            });
+        } else {
+            recovery.add(binding);
+        }
+    }
+
+    private void end(Binding binding) {
+        directory
+                .unbind(binding.account(), binding.resource(), binding.session())
+                .whenComplete((done, failure) -> {
+                    if (failure != null && !over) {
+                        timers.after(RETRY, () -> end(binding));
+                    }
+                });
     }
 
     private @Nullable Binding binding(SessionCopy copy, String session) {
@@ -126,17 +175,12 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
 
     /** What is known of a session that moves away from here; only once where the next move would have the same name. */
     CompletionStage<byte[]> given(String move) {
-        CompletableFuture<byte[]> answer = answer(move);
-        return move.contains(AT) ? answer : answer.whenComplete((bytes, failed) -> given.remove(move, answer));
+        return handovers.fetch(move, move.contains(AT));
     }
 
     /** It may be asked for before this node has heard that the session moves, or after. */
     private CompletableFuture<byte[]> answer(String move) {
-        return given.computeIfAbsent(move, asked -> {
-            CompletableFuture<byte[]> answer = new CompletableFuture<>();
-            timers.after(ASKED, () -> given.remove(move, answer));
-            return answer;
-        });
+        return handovers.state(move);
     }
 
     private void give(String move, SessionCopy copy, int committed) {
@@ -215,7 +259,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     void begin() {
         timers.after(ROUND, () -> {
             if (!over) {
-                copies.entrySet().removeIf(each -> binding(each.getValue(), each.getKey()) == null);
+                copies.removeIf((session, replica) -> binding(replica, session) == null);
                 sources.keySet().removeIf(session -> !copies.containsKey(session) && endpoints.get(session) == null);
                 begin();
             }
@@ -224,5 +268,6 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
 
     void close() {
         over = true;
+        recovery.close();
     }
 }

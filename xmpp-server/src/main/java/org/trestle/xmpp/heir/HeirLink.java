@@ -5,7 +5,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +28,9 @@ import org.trestle.xmpp.session.Copies;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.ManagementLimits;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionCopy;
+import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.Switchboard;
 
 /** Keeps this node's heir informed, and gets what others know. */
@@ -34,6 +38,10 @@ public final class HeirLink implements Copies, AutoCloseable {
     private static final String COPY = "session-copy";
     private static final String HAS = "session-has";
     private static final int ATTEMPTS = 4;
+
+    /** A full replication waits for the standby's acknowledgement after this many bytes, so that it fits into the bus. */
+    private static final int FULL_REPLICATION_BATCH_BYTES = 1024 * 1024;
+
     private static final Duration AGAIN = Duration.ofSeconds(1);
 
     /** Members that have nothing else to say ask each other more often than that. */
@@ -54,11 +62,17 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     /** {@code limits}: of what waits for a client. */
     public HeirLink(
-            Cluster cluster, Endpoints endpoints, Switchboard switchboard, Timers timers, ManagementLimits limits) {
+            Cluster cluster,
+            Endpoints endpoints,
+            Switchboard switchboard,
+            Timers timers,
+            ManagementLimits limits,
+            SessionMemory memory,
+            PeerPriorities priorities) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.timers = timers;
-        this.keeper = new CopyKeeper(cluster, endpoints, switchboard, timers, limits);
+        this.keeper = new CopyKeeper(cluster, endpoints, switchboard, timers, limits, memory.replicas(), priorities);
         this.safety = new Safety(then -> onAllLoops(LoopWords::whenHad, then));
         endpoints.absent(keeper);
         keeper.begin();
@@ -150,14 +164,33 @@ public final class HeirLink implements Copies, AutoCloseable {
         onAllLoops(
                 (words, done) -> {
                     words.forget();
+                    Deque<ClientSession> sessions = new ArrayDeque<>();
                     endpoints.on(words.loop(), endpoint -> {
-                        if (endpoint instanceof ClientSession session && session.isResumable() && session.isTold()) {
-                            whole(session);
+                        if (endpoint instanceof ClientSession session) {
+                            sessions.add(session);
                         }
                     });
-                    words.whenHeard(done);
+                    replicate(to, words, sessions, done);
                 },
                 () -> inherits(to));
+    }
+
+    private void replicate(Heir to, LoopWords words, Deque<ClientSession> sessions, Runnable done) {
+        long end = words.sentBytes() + FULL_REPLICATION_BATCH_BYTES;
+        while (!sessions.isEmpty() && words.sentBytes() < end) {
+            ClientSession session = sessions.remove();
+            if (!session.isClosed() && session.isResumable() && session.isTold()) {
+                whole(session);
+            }
+        }
+        words.whenHeard(
+                sessions.isEmpty()
+                        ? done
+                        : () -> words.loop().execute(() -> {
+                            if (to.equals(heir) && cluster.serving()) {
+                                replicate(to, words, sessions, done);
+                            }
+                        }));
     }
 
     private void inherits(Heir known) {

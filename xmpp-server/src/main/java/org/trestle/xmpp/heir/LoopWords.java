@@ -34,6 +34,7 @@ final class LoopWords {
     private @Nullable ByteBuf batch;
     private boolean planned;
     private boolean awaited;
+    private long sentBytes;
 
     /** The next turn brings about as much as the last: a buffer that grows is copied each time. */
     private int expected = LEAST;
@@ -49,6 +50,11 @@ final class LoopWords {
 
     EventLoop loop() {
         return loop;
+    }
+
+    /** Returns the bytes of all frames so far, including the one that is being filled. */
+    long sentBytes() {
+        return sentBytes + (batch == null ? 0 : batch.readableBytes());
     }
 
     /** Where the next word about the session goes. */
@@ -133,6 +139,7 @@ final class LoopWords {
         if (out == null) {
             return;
         }
+        sentBytes += out.readableBytes();
         if (to == null) {
             out.release();
             return;

@@ -19,7 +19,7 @@ final class Bounces {
     static final StanzaError COMPONENT_AWAY =
             StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
     static final StanzaError SLOW =
-            StanzaError.of(Condition.RESOURCE_CONSTRAINT, "the recipient does not read what it gets; try again");
+            StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
     static final StanzaError LOST_ON_THE_WAY =
             StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this was on its way; try again");
 

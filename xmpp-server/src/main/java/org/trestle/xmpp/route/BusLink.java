@@ -7,9 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -18,6 +20,9 @@ final class BusLink {
 
     /** The holder of a source that feeds a congested link. */
     private record Congestion(NodeId node) {}
+
+    /** An anonymous sender's IQ of up to this size is admitted like an account's, which keeps the signaling of calls going. */
+    private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
     private final NodeBus bus;
     private final LocalDomains domains;
@@ -34,6 +39,9 @@ final class BusLink {
      * a moment; a component may have another connection, which gets it at once.
      */
     boolean send(NodeId node, Recipient recipient, @Nullable String endpoint, Transit transit) {
+        if (!admits(node, transit)) {
+            return false;
+        }
         Stanza stanza = transit.stanza();
         ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, carried(recipient, endpoint, transit));
         Jid to = stanza.to();
@@ -41,9 +49,25 @@ final class BusLink {
         return sent(node, transit, isForSession ? bus.sendOrKeep(node, frame) : bus.send(node, frame));
     }
 
+    /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
+    boolean admits(NodeId node, Transit transit) {
+        int size = transit.stanza().footprint();
+        Priority sender = transit.priority();
+        boolean signaling =
+                sender == Priority.ANONYMOUS && size <= SMALL_STANZA_BYTES && transit.stanza() instanceof Iq;
+        return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
+    }
+
     private static Frame.Carried carried(Recipient recipient, @Nullable String endpoint, Transit transit) {
         String session = transit.stanza() instanceof Presence || transit.number() != 0 ? transit.session() : "";
-        return new Frame.Carried(recipient, transit.hops(), endpoint, session, transit.number(), transit.stanza());
+        return new Frame.Carried(
+                recipient,
+                transit.hops(),
+                endpoint,
+                session,
+                transit.number(),
+                transit.stanza(),
+                transit.source() == null ? null : transit.priority());
     }
 
     private boolean sent(NodeId node, Transit transit, NodeBus.Verdict verdict) {

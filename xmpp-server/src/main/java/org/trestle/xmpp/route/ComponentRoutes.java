@@ -47,8 +47,13 @@ final class ComponentRoutes implements Directory.Listener {
         Directory directory = cluster.directory();
         receipts = new Receipts(link);
         moving = new MovingComponents(
-                directory, new DrainingNodes(cluster.tables()), link::loop, transit -> take(transit, null), meters);
-        ways = new ComponentWays(directory, link, moving, this::take, unknown);
+                directory,
+                new DrainingNodes(cluster.tables()),
+                link::loop,
+                transit -> take(transit, null),
+                parts.memory(),
+                meters);
+        ways = new ComponentWays(directory, link, moving, parts.memory(), this::take, unknown);
         rules = new ComponentRules(directory, delivery, bounces, moving, parts.endpoints(), ways, () -> tracks);
         seeLevel();
         subscriptions = List.of(directory.listen(moving), directory.listen(this), cluster.onServing(ways::serving));

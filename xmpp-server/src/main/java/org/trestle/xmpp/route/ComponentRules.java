@@ -61,9 +61,14 @@ final class ComponentRules {
     private boolean to(Attachment connection, Recipient recipient, Transit transit) {
         boolean isTracked =
                 tracks.getAsBoolean() && !delivery.isHere(connection.node()) && transit.hops() <= Transit.MAX_HOPS;
-        return isTracked
-                ? ways.send(connection, transit)
-                : delivery.to(connection.node(), connection.connection(), recipient, transit);
+        if (!isTracked) {
+            return delivery.to(connection.node(), connection.connection(), recipient, transit);
+        }
+        ComponentWays.Outcome outcome = ways.send(connection, transit);
+        if (outcome == ComponentWays.Outcome.REFUSED) {
+            bounces.bounce(transit.asSent(), Bounces.SLOW);
+        }
+        return outcome != ComponentWays.Outcome.UNREACHABLE;
     }
 
     /** One that is asked to go takes what comes until its stream ends; then it is waited for. */

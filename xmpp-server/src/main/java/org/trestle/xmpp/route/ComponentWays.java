@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.xmpp.session.SessionMemory;
 
 /**
  * What this node has sent to components on others, until those say that it was given to the component's socket. When the connection
@@ -24,6 +26,9 @@ import org.trestle.cluster.api.NodeId;
 final class ComponentWays {
     /** After so many seconds without a word nobody will ever say what has become of it. */
     private static final int PATIENCE = 10;
+
+    /** The limit of the unconfirmed stanzas of one event loop for one connection. */
+    private static final long MAX_OPEN_BYTES = 32 << 20;
 
     /** Says where a stanza goes now, if not to this connection. */
     interface Then {
@@ -35,8 +40,12 @@ final class ComponentWays {
         final long id;
         final EventExecutor loop;
         final Attachment to;
+        final Budget budget;
         /** Those that are not known to be written, oldest first. */
         final Deque<Transit> open = new ArrayDeque<>();
+
+        long openBytes;
+
         /** How many were, as far as they are taken out. */
         int settled;
 
@@ -46,7 +55,8 @@ final class ComponentWays {
 
         int seconds;
 
-        Way(long id, EventExecutor loop, Attachment to) {
+        Way(long id, EventExecutor loop, Attachment to, Budget budget) {
+            this.budget = budget;
             this.id = id;
             this.loop = loop;
             this.to = to;
@@ -54,15 +64,21 @@ final class ComponentWays {
 
         boolean isSettled() {
             for (int last = written; settled - last < 0; settled++) {
-                open.remove();
+                release(open.remove().stanza().footprint());
             }
             return open.isEmpty();
+        }
+
+        void release(long bytes) {
+            openBytes -= bytes;
+            budget.release(bytes);
         }
     }
 
     private final Directory directory;
     private final BusLink link;
     private final MovingComponents moving;
+    private final SessionMemory memory;
     private final Then then;
     private final Consumer<Transit> unknown;
     private final Map<Long, Way> ways = new ConcurrentHashMap<>();
@@ -81,7 +97,14 @@ final class ComponentWays {
     };
 
     /** {@code unknown}: takes what may have been written or not, and nobody can say. */
-    ComponentWays(Directory directory, BusLink link, MovingComponents moving, Then then, Consumer<Transit> unknown) {
+    ComponentWays(
+            Directory directory,
+            BusLink link,
+            MovingComponents moving,
+            SessionMemory memory,
+            Then then,
+            Consumer<Transit> unknown) {
+        this.memory = memory;
         this.moving = moving;
         this.directory = directory;
         this.link = link;
@@ -109,20 +132,36 @@ final class ComponentWays {
         }
     }
 
-    /** Sends a stanza to a connection on another node; false when too much is under way to that node. */
-    boolean send(Attachment to, Transit transit) {
+    /** The outcome of {@link #send}. */
+    enum Outcome {
+        SENT,
+        /** The sender's priority has no room. Another connection of the component must not get the stanza instead. */
+        REFUSED,
+        /** The bus has not accepted the stanza. */
+        UNREACHABLE
+    }
+
+    /** Sends a stanza to a connection on another node. */
+    Outcome send(Attachment to, Transit transit) {
         Way way = present.get().get(to.domain());
         if (way == null || !way.to.connection().equals(to.connection())) {
-            way = new Way((long) run << Integer.SIZE | last.incrementAndGet(), link.loop(), to);
+            way = new Way((long) run << Integer.SIZE | last.incrementAndGet(), link.loop(), to, memory.routing());
             present.get().put(to.domain(), way);
             ways.put(way.id, way);
         }
         way.isSettled();
+        int size = transit.stanza().footprint();
+        if (!link.admits(to.node(), transit)
+                || !memory.tryAcquireRouting(size, transit.priority(), way.openBytes, MAX_OPEN_BYTES)) {
+            return Outcome.REFUSED;
+        }
+        way.openBytes += size;
         if (!link.send(to, transit, way.id, way.settled + way.open.size() + 1)) {
-            return false;
+            way.release(size);
+            return Outcome.UNREACHABLE;
         }
         way.open.add(transit);
-        return true;
+        return Outcome.SENT;
     }
 
     /** Another node has written so much. Any thread. */
@@ -184,6 +223,7 @@ final class ComponentWays {
             way.isSettled();
             List<Transit> left = List.copyOf(way.open);
             way.open.clear();
+            way.release(way.openBytes);
             way.written = way.settled;
             present.get().remove(way.to.domain(), way);
             List<Transit> newer = moving.drain(way.to.domain());
@@ -195,6 +235,7 @@ final class ComponentWays {
     /** Called about once a second: nobody waits for ever for a word that does not come. */
     void tick() {
         for (Way way : ways.values()) {
+            way.loop.execute(() -> releaseConfirmed(way));
             boolean isThere = isAttached(way);
             way.seconds = isThere && !way.awaited ? 0 : way.seconds + 1;
             if (way.seconds > PATIENCE) {
@@ -202,6 +243,13 @@ final class ComponentWays {
                 // A connection that is there may still take what it has: only the others do not wait for it any more.
                 way.loop.execute(isThere ? () -> goOn(way) : () -> end(way, unknown));
             }
+        }
+    }
+
+    /** A way that is idle would otherwise keep its confirmed stanzas until the next one is sent. */
+    private void releaseConfirmed(Way way) {
+        if (ways.containsKey(way.id)) {
+            way.isSettled();
         }
     }
 

@@ -6,12 +6,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -32,6 +33,7 @@ final class Delivery {
     private final PresenceWatch watch;
     private final Bounces bounces;
     private final RouteMeters meters;
+    private final PeerPriorities priorities;
     private final Missed missed;
 
     Delivery(
@@ -50,6 +52,7 @@ final class Delivery {
         this.watch = watch;
         this.bounces = bounces;
         this.meters = meters;
+        this.priorities = parts.priorities();
         this.missed = missed;
     }
 
@@ -96,20 +99,40 @@ final class Delivery {
             deliver(endpoint, recipient, transit);
             return true;
         }
-        if (!endpoint.reserve(transit.stanza())) {
-            full(endpoint, transit);
+        Stanza stanza = transit.stanza();
+        Priority sender = senderOf(transit);
+        boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
+        if (!endpoint.reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
+            if (refusable) {
+                refuse(endpoint, transit);
+            } else {
+                overrun(endpoint, transit);
+            }
             return true;
+        }
+        Endpoint paused = transit.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
+        Object holder = paused == null ? transit : new Object();
+        if (paused != null) {
+            paused.hold(holder);
         }
         try {
             endpoint.loop().execute(() -> {
-                endpoint.unreserve(transit.stanza());
+                endpoint.unreserve(stanza);
+                if (paused != null) {
+                    paused.release(holder);
+                }
                 deliver(endpoint, recipient, transit);
             });
             return true;
         } catch (RejectedExecutionException stopped) {
-            endpoint.unreserve(transit.stanza());
+            endpoint.unreserve(stanza);
             return false;
         }
+    }
+
+    /** Returns the priority of the sender, or null for the server's own stanzas. */
+    private @Nullable Priority senderOf(Transit transit) {
+        return transit.source() == null ? priorities.ofUnknownSender(transit.stanza()) : transit.priority();
     }
 
     private void deliver(Endpoint endpoint, Recipient recipient, Transit transit) {
@@ -143,6 +166,15 @@ final class Delivery {
             return;
         }
         if (presence != null
+                && presence.type() == Presence.Type.AVAILABLE
+                && watch.refuses(presence, transit, endpoint)) {
+            refuse(endpoint, transit);
+            return;
+        }
+        boolean isOwed = presence != null
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && watch.isTracked(presence, transit.source(), endpoint);
+        if (presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
                 && !watch.leaving(presence, transit.source(), endpoint)
                 && transit.hops() > 0) {
@@ -152,31 +184,36 @@ final class Delivery {
         }
         Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
                 ? endpoint.probed(presence, transit.source())
-                : endpoint.deliver(stanza, transit.source(), recipient == Recipient.EACH);
+                : endpoint.deliver(stanza, transit.source(), recipient == Recipient.EACH, senderOf(transit));
+        if (delivery == Endpoint.Delivery.REFUSED && isOwed) {
+            // The recipient believes the sender to be available, so it gets the departure without the sender's content.
+            delivery = endpoint.deliver(
+                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()), transit.source(), true, null);
+        }
         switch (delivery) {
             case TAKEN -> {
                 meters.count(RouteOutcome.DELIVERED);
                 if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
-                    watch.arrived(presence, transit.source(), endpoint);
+                    watch.arrived(presence, transit, endpoint);
                 }
             }
-            case FULL -> full(endpoint, transit);
+            case REFUSED -> refuse(endpoint, transit);
+            case FULL -> overrun(endpoint, transit);
             case CLOSED -> miss(endpoint.id(), endpoint, recipient, transit);
         }
     }
 
-    /** What nobody would be told of ends the stream instead, so that its peer does not take what it has for all there is. */
-    private void full(Endpoint endpoint, Transit transit) {
-        Stanza stanza = transit.stanza();
+    /** Answers the sender if the stanza allows an answer. The recipient's stream continues. */
+    private void refuse(Endpoint endpoint, Transit transit) {
         skipped(endpoint, transit);
-        boolean isAnswered =
-                !stanza.isError() && (stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest()));
-        if (isAnswered) {
-            bounces.bounce(stanza, Bounces.SLOW);
-        } else {
-            meters.dropped(Drop.TO_SLOW);
-            endpoint.overrun();
-        }
+        bounces.bounce(transit.stanza(), Bounces.SLOW);
+    }
+
+    /** Ends the recipient's stream, because a stanza that is not {@linkplain Endpoint#isRefusable refusable} has no room. */
+    private void overrun(Endpoint endpoint, Transit transit) {
+        skipped(endpoint, transit);
+        meters.dropped(Drop.TO_SLOW);
+        endpoint.overrun();
     }
 
     private static void skipped(Endpoint endpoint, Transit transit) {

@@ -2,6 +2,7 @@ package org.trestle.xmpp.route;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -15,9 +16,21 @@ sealed interface Frame {
      * @param endpoint the session or connection it is for, null with {@link Recipient#ADDRESS}
      * @param session that of the sender, of presence and with a number; empty when it has none
      * @param number by which the sender's session knows the stanza, so that it is not taken twice; 0 when it has none
+     * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier releases
      */
-    record Carried(Recipient recipient, int hops, @Nullable String endpoint, String session, int number, Stanza stanza)
-            implements Frame {}
+    record Carried(
+            Recipient recipient,
+            int hops,
+            @Nullable String endpoint,
+            String session,
+            int number,
+            Stanza stanza,
+            @Nullable Priority sender)
+            implements Frame {
+        Carried(Recipient recipient, int hops, @Nullable String endpoint, String session, int number, Stanza stanza) {
+            this(recipient, hops, endpoint, session, number, stanza, null);
+        }
+    }
 
     /**
      * A stanza for one connection of a component, of which the sender wants to know whether it was given to the socket.

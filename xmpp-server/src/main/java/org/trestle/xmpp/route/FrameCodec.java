@@ -3,8 +3,10 @@ package org.trestle.xmpp.route;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaBytes;
@@ -14,6 +16,8 @@ import org.trestle.xmpp.stanza.StanzaBytes;
  * {@link Recipient}, hops, and which of id, language, session and number there are; the texts of to, from, the aimed endpoint, and
  * the sender's session; the number, id and language; and the payload, byte for byte, to the end of the frame. Texts and numbers are
  * those of {@link StanzaBytes}. A tracked stanza has its way (64 bits) and number (32 bits) in front.
+ *
+ * <p>The bits above the lower 32 of the number hold the priority of the sender. Earlier releases ignore them.
  */
 @SuppressWarnings("EnumOrdinal") // of the recipients, which are part of the version of the frames
 final class FrameCodec {
@@ -32,6 +36,9 @@ final class FrameCodec {
     private static final int HAS_SESSION = 0x40;
     private static final int HAS_NUMBER = 0x80;
 
+    /** The priorities by their code on the wire, which starts at 1. */
+    private static final List<Priority> PRIORITIES = List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED);
+
     private FrameCodec() {}
 
     static ByteBuf encode(ByteBufAllocator allocator, Frame.Carried carried) {
@@ -49,6 +56,8 @@ final class FrameCodec {
         String from = text(stanza.from());
         String id = stanza.id();
         String lang = stanza.lang();
+        long priority = carried.sender() == null ? 0 : PRIORITIES.indexOf(carried.sender()) + 1;
+        long numberAndPriority = priority << Integer.SIZE | Integer.toUnsignedLong(carried.number());
         ByteBuf out = allocator.buffer(payload.length + to.length() + from.length() + 96);
         if (way != 0) {
             out.writeByte(TRACKED).writeLong(way).writeInt(number);
@@ -60,7 +69,7 @@ final class FrameCodec {
                 | (id == null ? 0 : HAS_ID)
                 | (lang == null ? 0 : HAS_LANG)
                 | (carried.session().isEmpty() ? 0 : HAS_SESSION)
-                | (carried.number() == 0 ? 0 : HAS_NUMBER));
+                | (numberAndPriority == 0 ? 0 : HAS_NUMBER));
         StanzaBytes.text(out, to);
         StanzaBytes.text(out, from);
         if (carried.recipient() != Recipient.ADDRESS) {
@@ -70,8 +79,8 @@ final class FrameCodec {
         if (!carried.session().isEmpty()) {
             StanzaBytes.text(out, carried.session());
         }
-        if (carried.number() != 0) {
-            StanzaBytes.number(out, Integer.toUnsignedLong(carried.number()));
+        if (numberAndPriority != 0) {
+            StanzaBytes.number(out, numberAndPriority);
         }
         if (id != null) {
             StanzaBytes.text(out, id);
@@ -166,11 +175,19 @@ final class FrameCodec {
         Jid from = Jid.of(StanzaBytes.text(in));
         String endpoint = recipient == Recipient.ADDRESS ? null : StanzaBytes.text(in);
         String session = (flags & HAS_SESSION) == 0 ? "" : StanzaBytes.text(in);
-        int number = (flags & HAS_NUMBER) == 0 ? 0 : (int) StanzaBytes.number(in);
+        long numberAndPriority = (flags & HAS_NUMBER) == 0 ? 0 : StanzaBytes.number(in);
+        int priority = (int) (numberAndPriority >>> Integer.SIZE) & 3;
         String id = (flags & HAS_ID) == 0 ? null : StanzaBytes.text(in);
         String lang = (flags & HAS_LANG) == 0 ? null : StanzaBytes.text(in);
         Stanza stanza = StanzaBytes.stanza(kindAndType, to, from, id, lang, StanzaBytes.rest(in));
-        return new Frame.Carried(recipient, (flags >> 2) & 3, endpoint, session, number, stanza);
+        return new Frame.Carried(
+                recipient,
+                (flags >> 2) & 3,
+                endpoint,
+                session,
+                (int) numberAndPriority,
+                stanza,
+                priority == 0 ? null : PRIORITIES.get(priority - 1));
     }
 
     private static String text(@Nullable Jid jid) {

@@ -8,11 +8,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.session.DrainingNodes;
+import org.trestle.xmpp.session.SessionMemory;
 
 /**
  * Keeps what is for a component that is nowhere and is expected: a node that is being emptied has asked it to go, or it has lost its
@@ -24,13 +26,12 @@ final class MovingComponents implements Directory.Listener {
     private static final int SECONDS = 10;
     /** Bytes of one loop for one component; more are answered with an error, as without this. */
     private static final long MOST = 8 << 20;
-    /** What a stanza costs beside its payload. */
-    private static final int OVERHEAD = 300;
 
     private final Directory directory;
     private final DrainingNodes draining;
     private final Supplier<EventExecutor> loop;
     private final Consumer<Transit> router;
+    private final SessionMemory memory;
     private final RouteMeters meters;
     /** With the seconds that are left. */
     private final Map<String, Integer> moving = new ConcurrentHashMap<>();
@@ -54,7 +55,9 @@ final class MovingComponents implements Directory.Listener {
             DrainingNodes draining,
             Supplier<EventExecutor> loop,
             Consumer<Transit> router,
+            SessionMemory memory,
             RouteMeters meters) {
+        this.memory = memory;
         this.directory = directory;
         this.draining = draining;
         this.loop = loop;
@@ -102,13 +105,21 @@ final class MovingComponents implements Directory.Listener {
 
     /** Takes out what waits on this loop. */
     List<Transit> drain(String domain) {
-        Queued waiting = kept.isEmpty() ? null : kept.remove(new Lane(domain, loop.get()));
+        Queued waiting = kept.isEmpty() ? null : remove(new Lane(domain, loop.get()));
         return waiting == null ? List.of() : waiting.all;
     }
 
+    private @Nullable Queued remove(Lane lane) {
+        Queued waiting = kept.remove(lane);
+        if (waiting != null) {
+            memory.routing().release(waiting.bytes);
+        }
+        return waiting;
+    }
+
     private boolean add(String domain, Queued waiting, Transit transit) {
-        int size = transit.stanza().payload().length + OVERHEAD;
-        if (waiting.bytes + size > MOST) {
+        int size = transit.stanza().footprint();
+        if (!memory.tryAcquireRouting(size, transit.priority(), waiting.bytes, MOST)) {
             gaveUp(domain, 1);
             return false;
         }
@@ -168,7 +179,7 @@ final class MovingComponents implements Directory.Listener {
     private void goOn(Lane lane, boolean late) {
         try {
             lane.loop().execute(() -> {
-                Queued waiting = kept.remove(lane);
+                Queued waiting = remove(lane);
                 if (waiting != null) {
                     if (late && directory.active(lane.domain()) == null) {
                         gaveUp(lane.domain(), waiting.all.size());
@@ -177,7 +188,7 @@ final class MovingComponents implements Directory.Listener {
                 }
             });
         } catch (RejectedExecutionException stopped) {
-            kept.remove(lane);
+            remove(lane);
         }
     }
 }

@@ -5,6 +5,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -21,33 +23,74 @@ final class PresenceLedger {
      */
     record Told(String audience, Jid to) {}
 
-    private record Heard(Sender from, Jid to) {}
+    private record Heard(Sender from, Jid to) {
+        /** Returns the heap of this entry in both maps. Short addresses are shared with their sessions. */
+        int footprint() {
+            int chars = from.jid().toString().length() + to.toString().length();
+            return ENTRY_BYTES + (chars <= SHARED_ADDRESS_CHARS ? 0 : chars * BYTES_PER_ADDRESS_CHAR);
+        }
+    }
+
+    private static final int ENTRY_BYTES = 200;
+    private static final int SHARED_ADDRESS_CHARS = 160;
+    private static final int BYTES_PER_ADDRESS_CHAR = 4;
+
+    /** A sender with fewer entries than this is admitted with the next higher priority. */
+    private static final int FEW_ENTRIES = 4;
 
     private final Map<Sender, Set<Told>> told = new ConcurrentHashMap<>();
     private final Map<String, Set<Heard>> heard = new ConcurrentHashMap<>();
     private final int most;
+    private final Budget budget;
 
     /** {@code most}: addresses that one audience remembers. */
-    PresenceLedger(int most) {
+    PresenceLedger(int most, Budget budget) {
+        this.budget = budget;
         this.most = most;
     }
 
-    /** False when the audience remembers as many as it may already. */
-    boolean add(Sender from, Told receiver) {
+    /** Returns whether the entry exists or has room. Anonymous senders with several entries may fill half of an audience. */
+    boolean admits(Sender from, Told receiver, Priority sender) {
         Heard entry = new Heard(from, receiver.to);
-        Set<Heard> had = heard.get(receiver.audience);
-        if (had != null && had.size() >= most && !had.contains(entry)) {
+        Set<Heard> had = heard.getOrDefault(receiver.audience, Set.of());
+        if (had.contains(entry)) {
+            return true;
+        }
+        Priority priority =
+                !hasFew(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
+        if (had.size() >= (priority == Priority.ANONYMOUS ? most / 2 : most)) {
             return false;
         }
-        heard.compute(receiver.audience, (audience, entries) -> with(entries, entry));
-        told.compute(from, (sender, receivers) -> with(receivers, receiver));
+        boolean admitted = budget.admits(entry.footprint(), priority);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    boolean hasFew(Sender from) {
+        return told.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
+    }
+
+    /** Returns false when the entry is not {@linkplain #admits admitted}. */
+    boolean add(Sender from, Told receiver, Priority sender) {
+        if (!admits(from, receiver, sender)) {
+            return false;
+        }
+        Heard entry = new Heard(from, receiver.to);
+        heard.compute(receiver.audience, (audience, entries) -> {
+            if (entries == null || !entries.contains(entry)) {
+                budget.acquire(entry.footprint());
+            }
+            return with(entries, entry);
+        });
+        told.compute(from, (same, receivers) -> with(receivers, receiver));
         return true;
     }
 
     /** Whether it was there. */
     boolean remove(Sender from, Told receiver) {
-        heard.computeIfPresent(
-                receiver.audience, (audience, entries) -> without(entries, new Heard(from, receiver.to)));
+        removeHeard(from, receiver);
         Set<Told> receivers = told.get(from);
         boolean was = receivers != null && receivers.contains(receiver);
         told.computeIfPresent(from, (sender, all) -> without(all, receiver));
@@ -61,10 +104,19 @@ final class PresenceLedger {
             return Set.of();
         }
         for (Told receiver : receivers) {
-            heard.computeIfPresent(
-                    receiver.audience, (audience, entries) -> without(entries, new Heard(from, receiver.to)));
+            removeHeard(from, receiver);
         }
         return receivers;
+    }
+
+    private void removeHeard(Sender from, Told receiver) {
+        Heard entry = new Heard(from, receiver.to);
+        heard.computeIfPresent(receiver.audience, (audience, entries) -> {
+            if (entries.contains(entry)) {
+                budget.release(entry.footprint());
+            }
+            return without(entries, entry);
+        });
     }
 
     /** The audience is gone. */
@@ -72,6 +124,7 @@ final class PresenceLedger {
         Set<Heard> entries = heard.remove(audience);
         if (entries != null) {
             for (Heard entry : entries) {
+                budget.release(entry.footprint());
                 told.computeIfPresent(
                         entry.from, (sender, receivers) -> without(receivers, new Told(audience, entry.to)));
             }
@@ -81,7 +134,7 @@ final class PresenceLedger {
     /** Whether some of what the audience was told may not be remembered. */
     boolean isFull(String audience) {
         Set<Heard> entries = heard.get(audience);
-        return entries != null && entries.size() >= most;
+        return (entries != null && entries.size() >= most) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
     }
 
     boolean contains(Sender from, Told receiver) {

@@ -12,6 +12,9 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -49,20 +52,42 @@ final class PresenceWatch implements Directory.Listener {
         this.endpoints = parts.endpoints();
         this.link = link;
         this.meters = meters;
-        this.ledger = new PresenceLedger(parts.limits().presences());
+        this.ledger = new PresenceLedger(
+                parts.limits().presences(),
+                new Budget(Resource.PRESENCE_TRACKING, parts.limits().memory().presence(), parts.registry()));
     }
 
     void announceWith(BiConsumer<Endpoint, Presence> announcer) {
         this.announcer = announcer;
     }
 
-    /** A sender was announced to an endpoint as available; on its loop. */
-    void arrived(Presence presence, @Nullable Source source, Endpoint endpoint) {
+    /** Returns whether an available presence must be refused because its anonymous sender has used up its share of the ledger. */
+    boolean refuses(Presence presence, Transit transit, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (transit.priority() != Priority.ANONYMOUS || from == null || to == null || from.equals(endpoint.address())) {
+            return false;
+        }
+        Sender sender = Sender.of(from, transit.source());
+        return !ledger.hasFew(sender) && !ledger.admits(sender, told(endpoint, to), Priority.ANONYMOUS);
+    }
+
+    /** Returns whether the endpoint was told that the sender of this presence is available. */
+    boolean isTracked(Presence presence, @Nullable Source source, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        return from != null && to != null && ledger.contains(Sender.of(from, source), told(endpoint, to));
+    }
+
+    /** Records that a sender was announced to an endpoint as available. On the loop of the endpoint. */
+    void arrived(Presence presence, Transit transit, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
         if (from != null && to != null && !from.equals(endpoint.address())) {
-            Sender sender = Sender.of(from, source);
-            remember(sender, told(endpoint, to));
+            Sender sender = Sender.of(from, transit.source());
+            if (!remember(sender, told(endpoint, to), transit.priority())) {
+                return;
+            }
             if (endpoint instanceof ClientSession session) {
                 session.present(true, from, sender.session());
             }
@@ -95,14 +120,18 @@ final class PresenceWatch implements Directory.Listener {
         return new PresenceLedger.Told(endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
     }
 
-    private void remember(Sender from, PresenceLedger.Told told) {
-        if (!ledger.add(from, told)) {
+    /** Returns false when the ledger has no room. */
+    private boolean remember(Sender from, PresenceLedger.Told told, Priority sender) {
+        if (!ledger.add(from, told, sender)) {
             meters.untracked();
-        } else if (!exists(from)) {
+            return false;
+        }
+        if (!exists(from)) {
             // Either its end overtook its presence on the way here, or this node is behind: the log knows.
             unsure.add(from);
             makeSure();
         }
+        return true;
     }
 
     Set<SessionCopy.Present> presentTo(ClientSession session) {
@@ -118,7 +147,8 @@ final class PresenceWatch implements Directory.Listener {
         for (SessionCopy.Present each : known) {
             remember(
                     new Sender(Jid.of(each.jid()), each.session()),
-                    new PresenceLedger.Told(session.audience(), session.address()));
+                    new PresenceLedger.Told(session.audience(), session.address()),
+                    Priority.ACCOUNT);
         }
     }
 
@@ -167,7 +197,7 @@ final class PresenceWatch implements Directory.Listener {
         if (!seen.available()) {
             ledger.remove(seen.from(), told);
         } else {
-            remember(seen.from(), told);
+            remember(seen.from(), told, Priority.ACCOUNT);
         }
     }
 

@@ -2,6 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
@@ -12,13 +13,15 @@ final class RemoteSource implements Source {
     private final NodeId node;
     private final Jid address;
     private final String session;
+    private final Priority priority;
     private final @Nullable Receipt receipt;
 
     /** By what name the sender's node knows the stanza that came with this source, and who tells it what has become of that. */
     record Receipt(Receipts receipts, long way, int number) {}
 
     /** {@code session}: its identity in the directory, empty when it is not known or is none; {@code receipt}: null when nobody asks. */
-    RemoteSource(BusLink link, NodeId node, Jid address, String session, @Nullable Receipt receipt) {
+    RemoteSource(BusLink link, NodeId node, Jid address, String session, Priority priority, @Nullable Receipt receipt) {
+        this.priority = priority;
         this.link = link;
         this.node = node;
         this.address = address;
@@ -36,6 +39,11 @@ final class RemoteSource implements Source {
         if (receipt != null) {
             receipt.receipts.written(node, receipt.way, receipt.number);
         }
+    }
+
+    @Override
+    public Priority priority() {
+        return priority;
     }
 
     String session() {

@@ -10,12 +10,14 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionCopy;
 import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.session.Switchboard;
@@ -35,6 +37,7 @@ public final class Router implements Switchboard {
     private final LocalDomains domains;
     private final DomainServers servers;
     private final LocalServices services;
+    private final PeerPriorities priorities;
     private final RouteMeters meters;
     private final Bounces bounces;
     private final NodeBus bus;
@@ -64,6 +67,7 @@ public final class Router implements Switchboard {
         directory = parts.cluster().directory();
         domains = parts.domains();
         hooks = parts.hooks();
+        priorities = parts.priorities();
         services = parts.services();
         servers = new DomainServers(domains, directory, parts.isComponent(), services.domains()::serves);
         meters = new RouteMeters(parts.registry());
@@ -71,19 +75,20 @@ public final class Router implements Switchboard {
         link = new BusLink(parts.cluster().bus(), domains, meters);
         watch = new PresenceWatch(parts, link, meters);
         holds = new RemoteHolds(parts);
-        waiting = new Waiting(directory, parts.cluster().bus(), parts.endpoints()::isExpected, new Waiting.Then() {
-            @Override
-            public void deliver(Binding to, Recipient recipient, Transit transit) {
-                if (!delivery.to(to, recipient, transit)) {
-                    ended(to.session(), recipient, transit);
-                }
-            }
+        waiting = new Waiting(
+                directory, parts.cluster().bus(), parts.memory(), parts.endpoints()::isExpected, new Waiting.Then() {
+                    @Override
+                    public void deliver(Binding to, Recipient recipient, Transit transit) {
+                        if (!delivery.to(to, recipient, transit)) {
+                            ended(to.session(), recipient, transit);
+                        }
+                    }
 
-            @Override
-            public void ended(String session, Recipient recipient, Transit transit) {
-                delivery.lost(session, recipient, transit);
-            }
-        });
+                    @Override
+                    public void ended(String session, Recipient recipient, Transit transit) {
+                        delivery.lost(session, recipient, transit);
+                    }
+                });
         delivery = new Delivery(parts, waiting, link, watch, bounces, meters, this::decide);
         copies = new CopyRules(directory, hooks, delivery);
         accounts = new AccountRules(directory, delivery, copies, hooks, services, bounces, meters);
@@ -355,13 +360,18 @@ public final class Router implements Switchboard {
 
     private void carried(NodeId node, Frame.Carried carried, RemoteSource.@Nullable Receipt receipt) {
         Stanza stanza = carried.stanza();
-        Source source = new RemoteSource(link, node, sourceOf(stanza), carried.session(), receipt);
+        Source source = new RemoteSource(link, node, sourceOf(stanza), carried.session(), priorityOf(carried), receipt);
         Transit transit = new Transit(stanza, source, carried.hops() + 1, carried.session(), carried.number());
         if (carried.recipient() == Recipient.ADDRESS) {
             decide(transit, null);
         } else {
             delivery.arrived(carried.endpoint(), carried.recipient(), transit);
         }
+    }
+
+    private Priority priorityOf(Frame.Carried carried) {
+        Priority sender = carried.sender() == null ? priorities.ofUnknownSender(carried.stanza()) : carried.sender();
+        return sender == null ? Priority.RESERVED : sender;
     }
 
     /** A session stops as itself; the addresses of a component all come from one place. */

@@ -5,7 +5,9 @@ import java.util.function.Predicate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.session.SessionMemory;
 
 /**
  * What a router is made of.
@@ -22,4 +24,6 @@ public record RouterParts(
         LocalServices services,
         RouteHooks hooks,
         SessionLimits limits,
+        PeerPriorities priorities,
+        SessionMemory memory,
         MeterRegistry registry) {}

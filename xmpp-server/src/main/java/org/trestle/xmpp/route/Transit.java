@@ -1,6 +1,7 @@
 package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
@@ -29,6 +30,11 @@ record Transit(Stanza stanza, @Nullable Source source, int hops, String session,
             return new Transit(stanza, source, 0);
         }
         return new Transit(stanza, source, 0, endpoint.sequence(), endpoint.number());
+    }
+
+    /** Returns the priority with which the stanza is queued. One without a source is the server's own, or was accepted earlier. */
+    Priority priority() {
+        return source == null ? Priority.RESERVED : source.priority();
     }
 
     /** The same on its next attempt. */

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.xmpp.session.SessionMemory;
 
 /**
  * What is for a session between two nodes: the first was lost, and its client has not come to another one yet. Each event loop keeps
@@ -19,8 +20,9 @@ import org.trestle.cluster.api.NodeBus;
 final class Waiting implements Directory.Listener {
     /** Bytes that one event loop keeps. */
     private static final long MOST = 16 << 20;
-    /** What a stanza costs beside its payload. */
-    private static final int OVERHEAD = 300;
+
+    /** Bytes that one event loop keeps for one session. */
+    private static final long MAX_SESSION_BYTES = 8 << 20;
 
     /** Says where a stanza goes now. */
     interface Then {
@@ -31,20 +33,28 @@ final class Waiting implements Directory.Listener {
 
     private record Held(Recipient recipient, Transit transit) {}
 
+    /** The stanzas for one session. */
+    private static final class HeldQueue {
+        final Queue<Held> all = new ArrayDeque<>();
+        long bytes;
+    }
+
     /** Of one event loop, and changed only there. */
     private static final class Lane {
-        final Map<String, Queue<Held>> bySession = new ConcurrentHashMap<>();
+        final Map<String, HeldQueue> bySession = new ConcurrentHashMap<>();
         long bytes;
     }
 
     private final Directory directory;
     private final NodeBus bus;
+    private final SessionMemory memory;
     private final Predicate<String> isComing;
     private final Then then;
     private final Map<EventExecutor, Lane> lanes = new ConcurrentHashMap<>();
 
     /** {@code isComing}: whether a session is about to be on this node. */
-    Waiting(Directory directory, NodeBus bus, Predicate<String> isComing, Then then) {
+    Waiting(Directory directory, NodeBus bus, SessionMemory memory, Predicate<String> isComing, Then then) {
+        this.memory = memory;
         this.directory = directory;
         this.bus = bus;
         this.isComing = isComing;
@@ -81,15 +91,19 @@ final class Waiting implements Directory.Listener {
         if (held == null || !held.bySession.containsKey(to.session())) {
             bus.giveBackNow(); // older ones, which have to be first
         }
-        Lane lane = lanes.computeIfAbsent(loop, known -> new Lane());
-        int size = transit.stanza().payload().length + OVERHEAD;
-        if (lane.bytes + size > MOST) {
+        Lane lane = lanes.getOrDefault(loop, new Lane());
+        HeldQueue queue = lane.bySession.getOrDefault(to.session(), new HeldQueue());
+        int size = transit.stanza().footprint();
+        long maxLaneBytes = transit.priority().shareOf(MOST);
+        if (lane.bytes + size > maxLaneBytes
+                || !memory.tryAcquireRouting(size, transit.priority(), queue.bytes, MAX_SESSION_BYTES)) {
             return false;
         }
         lane.bytes += size;
-        lane.bySession
-                .computeIfAbsent(to.session(), session -> new ArrayDeque<>())
-                .add(new Held(recipient, transit));
+        queue.bytes += size;
+        queue.all.add(new Held(recipient, transit));
+        lane.bySession.put(to.session(), queue);
+        lanes.put(loop, lane);
         if (!stillWaits(to)) {
             loop.execute(() -> release(loop, to));
         }
@@ -105,15 +119,16 @@ final class Waiting implements Directory.Listener {
     /** On that loop. */
     private void release(EventExecutor loop, Binding of) {
         Lane lane = lanes.get(loop);
-        Queue<Held> held = lane == null ? null : lane.bySession.remove(of.session());
+        HeldQueue held = lane == null ? null : lane.bySession.remove(of.session());
         if (lane == null || held == null) {
             return;
         }
         if (lane.bySession.isEmpty()) {
             lanes.remove(loop); // while nobody waits, nobody asks
         }
-        for (Held each : held) {
-            lane.bytes -= each.transit.stanza().payload().length + OVERHEAD;
+        lane.bytes -= held.bytes;
+        memory.routing().release(held.bytes);
+        for (Held each : held.all) {
             again(of, each.recipient, each.transit);
         }
     }

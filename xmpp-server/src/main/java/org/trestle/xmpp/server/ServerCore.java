@@ -37,6 +37,7 @@ import org.trestle.xmpp.session.PendingUnbinds;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.SessionHandover;
 import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.SessionMeters;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.session.Source;
@@ -109,6 +110,7 @@ final class ServerCore {
     private final FeatureHost features;
     private final GuestExpiry guests;
     private final GuestSessions guestSessions;
+    private final SessionMemory memory;
     private final Router router;
     private final HeirLink heir;
     private final Sessions sessions;
@@ -149,9 +151,19 @@ final class ServerCore {
         features = new FeatureHost(Features.all(), site, hooks, new ToRouter(), connected, parts.product());
         PeerPriorities priorities =
                 new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isNeeded);
+        memory = new SessionMemory(parts.limits(), endpoints, parts.registry());
         router = new Router(new RouterParts(
-                cluster, domains, endpoints, names::isComponent, features, hooks, parts.limits(), parts.registry()));
-        heir = new HeirLink(cluster, endpoints, router, timers, parts.limits().management());
+                cluster,
+                domains,
+                endpoints,
+                names::isComponent,
+                features,
+                hooks,
+                parts.limits(),
+                priorities,
+                memory,
+                parts.registry()));
+        heir = new HeirLink(cluster, endpoints, router, timers, parts.limits().management(), memory, priorities);
         router.frames((node, frame) -> {
             boolean isForHeir = HeirLink.isFrame(frame);
             if (isForHeir) {
@@ -171,7 +183,8 @@ final class ServerCore {
                 new SessionMeters(parts.registry()),
                 parts.logins(),
                 heir,
-                priorities);
+                priorities,
+                memory);
         sessions = new Sessions(cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features);
         components = new Components(cluster, names, endpoints, unbinds, context);
         evacuation = new Evacuation(
@@ -219,6 +232,7 @@ final class ServerCore {
     private void tick() {
         if (open) {
             endpoints.tick();
+            memory.tick();
             unbinds.tick();
             router.tick();
             guests.tick();
@@ -236,6 +250,10 @@ final class ServerCore {
 
     Components components() {
         return components;
+    }
+
+    SessionMemory memory() {
+        return memory;
     }
 
     Router router() {

@@ -300,7 +300,18 @@ public final class ClientSession extends Endpoint {
 
     /** Something that lasts is another. */
     void changed() {
+        stateChanged();
         resumption.report().changed();
+    }
+
+    @Override
+    protected long stateBytes() {
+        return own.footprint() + resumption.report().footprint();
+    }
+
+    /** The standby has evicted the replica of this session, and wants a new one when the queue is small. On the loop. */
+    public void replicaLost() {
+        resumption.report().pause();
     }
 
     SessionState state() {
@@ -436,6 +447,9 @@ public final class ClientSession extends Endpoint {
         resumption.restore(copy, state, superseded ? null : acknowledged);
         context().switchboard().present(this, copy.present());
         context().rules().returned(this);
+        if (isClosed()) {
+            releaseQueue(); // The session has ended while its state was in transit.
+        }
         if (superseded) {
             suspend();
         }
@@ -576,6 +590,7 @@ public final class ClientSession extends Endpoint {
     @Override
     protected void second() {
         resumption.taken().answerLate();
+        resumption.report().tick();
         TakeOver known = takeOver;
         if (known != null && known.isOver(context().nanos())) {
             takeOver = null;
@@ -607,10 +622,17 @@ public final class ClientSession extends Endpoint {
         afterwards(() -> restored.complete(null));
         if (givenAway) {
             sessions.left(this);
+        } else {
+            sessions.ended(this);
+        }
+        releaseQueue();
+    }
+
+    private void releaseQueue() {
+        if (givenAway) {
             resumption.forget();
             return;
         }
-        sessions.ended(this);
         for (Unacknowledged.Sent sent : resumption.end()) {
             context().switchboard().undelivered(sent.stanza(), sent.copy(), sent.at(), sent.position(), id());
         }

@@ -4,6 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 
@@ -18,9 +19,6 @@ final class Congestion {
     /** Above this sources are stopped, until there is half of it. */
     private static final long BUSY = MOST / 4;
 
-    /** What a stanza costs beside its payload, in bytes. */
-    private static final long OVERHEAD = 256;
-
     private final Endpoint endpoint;
     private final SessionContext context;
     private final AtomicLong underWay = new AtomicLong();
@@ -34,14 +32,10 @@ final class Congestion {
         this.context = context;
     }
 
-    static long size(Stanza stanza) {
-        return stanza.payload().length + OVERHEAD;
-    }
-
-    /** False when there is no room for it on its way to the loop. Any thread. */
-    boolean reserve(Stanza stanza) {
-        long size = size(stanza);
-        if (underWay.addAndGet(size) <= MOST) {
+    /** Returns false when there is no room for the stanza on its way to the loop. Thread-safe. */
+    boolean reserve(Stanza stanza, Priority sender) {
+        int size = stanza.footprint();
+        if (context.memory().tryAcquireRouting(size, sender, underWay.getAndAdd(size), MOST)) {
             return true;
         }
         underWay.addAndGet(-size);
@@ -49,9 +43,22 @@ final class Congestion {
         return false;
     }
 
+    /** Returns whether stanzas pile up for the loop while the routing budget is filling. Thread-safe. */
+    boolean isBacklogged() {
+        return underWay.get() > MemoryLimits.SMALL_BACKLOG_BYTES
+                && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
+    }
+
+    /** Returns the bytes that were offered since the peer became slow. */
+    long excess() {
+        return excess;
+    }
+
     /** It has arrived on the loop, or never will. Any thread. */
     void unreserve(Stanza stanza) {
-        underWay.addAndGet(-size(stanza));
+        int size = stanza.footprint();
+        underWay.addAndGet(-size);
+        context.memory().routing().release(size);
     }
 
     /** Whether the peer does not read. */
@@ -64,7 +71,7 @@ final class Congestion {
         if (!slow) {
             return true;
         }
-        excess += size(stanza);
+        excess += stanza.footprint();
         boolean fits = excess <= context.limits().excess();
         if (!fits) {
             context.meters().full();

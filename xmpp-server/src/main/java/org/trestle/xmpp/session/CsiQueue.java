@@ -9,6 +9,9 @@ public interface CsiQueue {
     /** True when the stanza waits, or is not worth sending any more; false when it is to be sent, behind what has waited. */
     boolean keeps(Stanza stanza);
 
+    /** Returns the heap that the queue holds, in bytes. */
+    long footprint();
+
     /** Takes out what has waited, in order. */
     List<Stanza> drain();
 }

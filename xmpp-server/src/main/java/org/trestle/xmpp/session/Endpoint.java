@@ -2,6 +2,7 @@ package org.trestle.xmpp.session;
 
 import io.netty.channel.EventLoop;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
@@ -30,12 +33,21 @@ public abstract class Endpoint implements Source, StreamListener {
         TAKEN,
         /** The stream does not take more. */
         FULL,
+        /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be told. */
+        REFUSED,
         /** The stream is gone: the stanza was not written. */
         CLOSED
     }
 
     /** What {@link #audience} of a component begins with; no session has it in its identity. */
     public static final String COMPONENT_AUDIENCE = "@";
+
+    /** A departure from a room of up to this size is always delivered. */
+    private static final int SMALL_DEPARTURE_BYTES = 4096;
+
+    private static final StreamError OUT_OF_MEMORY = StreamError.of(
+            StreamError.Condition.RESOURCE_CONSTRAINT,
+            "the server is short of memory, and too much is queued for this session; connect again");
 
     private final String id;
     private final Priority priority;
@@ -45,6 +57,9 @@ public abstract class Endpoint implements Source, StreamListener {
     private final Congestion congestion;
     private final Backpressure backpressure;
     private final KeepAlive keepAlive;
+    private final EndpointMemory memory;
+    private final QueueAdmission admission;
+    private final PendingRequests pending;
     private volatile XmppStream stream;
     private @Nullable CsiQueue queue;
     private volatile boolean closed;
@@ -58,6 +73,9 @@ public abstract class Endpoint implements Source, StreamListener {
         this.since = context.timers().now().toEpochMilli();
         this.congestion = new Congestion(this, context);
         this.backpressure = new Backpressure(this, context);
+        this.memory = new EndpointMemory(this, loop, context.memory());
+        this.admission = new QueueAdmission(this, memory, congestion, context);
+        this.pending = new PendingRequests(this, context.memory().routing());
         this.keepAlive = new KeepAlive(context.limits(), context.nanos());
         this.stream = stream;
     }
@@ -164,8 +182,13 @@ public abstract class Endpoint implements Source, StreamListener {
      * Makes room for a stanza that is about to be handed to the loop; false when there is none. {@link #unreserve} gives it back.
      * Any thread.
      */
-    public final boolean reserve(Stanza stanza) {
-        return congestion.reserve(stanza);
+    public final boolean reserve(Stanza stanza, Priority sender) {
+        return congestion.reserve(stanza, sender);
+    }
+
+    /** Returns whether a local sender should pause until its stanza has reached this endpoint's loop. Thread-safe. */
+    public final boolean isBacklogged() {
+        return congestion.isBacklogged();
     }
 
     /** A stanza for which there was room has arrived on the loop, or never will. Any thread. */
@@ -183,21 +206,50 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** Like {@link #deliver(Stanza, Source)}; {@code copy}: others get it too. */
     public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy) {
+        return deliver(stanza, source, copy, source == null ? null : source.priority());
+    }
+
+    /**
+     * Like {@link #deliver(Stanza, Source, boolean)}, for a stanza whose sender may be known without a source.
+     *
+     * @param sender null for the server's own stanzas
+     */
+    public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy, @Nullable Priority sender) {
+        if (closed || parting) {
+            return Delivery.CLOSED;
+        }
+        boolean refusable = sender != null && isRefusable(stanza, sender);
+        if (sender != null && refusable && !admission.admits(stanza, sender)) {
+            context.meters().full();
+            return Delivery.REFUSED;
+        }
         CsiQueue waiting = queue;
-        if (waiting != null && !closed && !parting) {
-            if (waiting.keeps(stanza)) {
+        if (waiting != null) {
+            if (!admission.isUnderPressure() && waiting.keeps(stanza)) {
+                stateChanged();
                 return Delivery.TAKEN;
             }
             sendAll(waiting);
         }
-        return send(stanza, source, copy);
+        return send(stanza, source, copy, refusable);
     }
 
-    private Delivery send(Stanza stanza, @Nullable Source source, boolean copy) {
+    /**
+     * Returns whether a stanza without room is refused. Otherwise the recipient's stream ends, so that it does not mistake what it has
+     * received for everything. An anonymous sender is always refused, because it must not be able to end another session.
+     */
+    public static boolean isRefusable(Stanza stanza, Priority sender) {
+        return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
+    }
+
+    private Delivery send(Stanza stanza, @Nullable Source source, boolean copy, boolean refusable) {
         if (closed || parting) {
             return Delivery.CLOSED;
         }
-        if (!congestion.admits(stanza)) {
+        if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {
+            if (refusable) {
+                return Delivery.REFUSED;
+            }
             if (source == null) {
                 overrun();
             }
@@ -217,8 +269,38 @@ public abstract class Endpoint implements Source, StreamListener {
         deliver(stanza, null, true);
     }
 
+    /**
+     * Like {@link #tell(Stanza, long, int)}, for a stanza that an occupant has caused. It is omitted if that occupant is anonymous and
+     * would otherwise use up the queue of an account.
+     *
+     * @param author the real address of the occupant, or null if the stanza must be delivered
+     */
+    public final void tell(Stanza stanza, long entry, int place, @Nullable Jid author) {
+        boolean omit = author != null
+                && priority != Priority.ANONYMOUS
+                && !admission.isShort()
+                && !isSmallDeparture(stanza)
+                && context.priorities().of(author) == Priority.ANONYMOUS
+                && !admission.admitsFromRoom(stanza);
+        if (omit) {
+            context.meters().omitted();
+        } else {
+            tell(stanza, entry, place);
+        }
+    }
+
+    private static boolean isSmallDeparture(Stanza stanza) {
+        return stanza instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && stanza.footprint() <= SMALL_DEPARTURE_BYTES;
+    }
+
     private void sendAll(CsiQueue waiting) {
-        waiting.drain().forEach(stanza -> send(stanza, null, false));
+        List<Stanza> stanzas = waiting.drain();
+        if (!stanzas.isEmpty()) {
+            stateChanged();
+            stanzas.forEach(stanza -> send(stanza, null, false, false));
+        }
     }
 
     /** Gives a stanza to the stream; false when the stream is over. */
@@ -260,7 +342,64 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
+    // Memory accounting.
+
+    /** Returns the account of this endpoint's memory. */
+    protected final EndpointMemory memory() {
+        return memory;
+    }
+
+    final QueueAdmission admission() {
+        return admission;
+    }
+
+    /** Returns the heap that the endpoint holds besides its queues, in bytes. On the loop. */
+    protected abstract long stateBytes();
+
+    /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
+    final void stateChanged() {
+        CsiQueue waiting = queue;
+        memory.state(closed ? 0 : stateBytes() + (waiting == null ? 0 : waiting.footprint()));
+    }
+
+    /** Starts to charge the buffers of the current stream. On the loop. */
+    final void watchStream() {
+        stream.watchBuffers(memory.newStream());
+    }
+
+    /** Ends the endpoint to free heap. On the loop. */
+    final void shed() {
+        if (!closed) {
+            context.meters().shed();
+            end(OUT_OF_MEMORY);
+        }
+    }
+
+    /** Closes the connection to free its output. A resumable session survives this. On the loop. */
+    final void shedConnection() {
+        if (closed || parting) {
+            shed();
+        } else if (isConnected()) {
+            context.meters().shed();
+            giveUp(OUT_OF_MEMORY);
+        } else {
+            stream.drop();
+        }
+        memory.newStream(); // The endpoint no longer answers for whatever the closed stream still holds.
+    }
+
     // What it sends: subclasses take the stanzas.
+
+    /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. On the loop. */
+    public final void pending(Stanza request, CompletionStage<?> done) {
+        pending.add(request, done);
+    }
+
+    final void updateReading() {
+        if (!closed) {
+            reading(!backpressure.isStopped());
+        }
+    }
 
     @Override
     public void answered(@Nullable Stanza reply) {
@@ -290,7 +429,7 @@ public abstract class Endpoint implements Source, StreamListener {
     /** Stops reading from the peer, or goes on. */
     final void reading(boolean on) {
         keepAlive.listening(context.nanos());
-        stream.reading(on);
+        stream.reading(on && !pending.isFull());
     }
 
     /** When something came from the peer last, in the nanoseconds of {@link SessionContext#nanos}. */
@@ -314,20 +453,23 @@ public abstract class Endpoint implements Source, StreamListener {
         if (stream.heard()) {
             keepAlive.heard(now);
         }
+        memory.tick();
+        admission.expireShares();
         second();
+        stateChanged();
         if (closed || !isConnected()) {
             return;
         }
         StreamError unread = congestion.overdue(now);
         if (unread != null) {
-            end(unread);
+            giveUp(unread);
             return;
         }
         congestion.relax();
         // A holder on another node whose word to go on was lost must not count for ever.
         backpressure.forgetBefore(
                 now - context.limits().slowReader().multipliedBy(2).toNanos());
-        if (!backpressure.isStopped() && !congestion.isSlow()) {
+        if (!backpressure.isStopped() && !pending.isFull() && !congestion.isSlow()) {
             lookAfter(keepAlive.due(now));
         }
     }
@@ -347,7 +489,7 @@ public abstract class Endpoint implements Source, StreamListener {
     /** Called about once a second, whether there is a stream or not. */
     protected void second() {}
 
-    /** Whether there is a stream now. */
+    /** Returns whether the endpoint has a stream. Thread-safe. */
     protected boolean isConnected() {
         return true;
     }
@@ -370,6 +512,10 @@ public abstract class Endpoint implements Source, StreamListener {
     final void reconnected(XmppStream other) {
         stream = other;
         keepAlive.reconnected(context.nanos());
+        watchStream();
+        if (pending.isFull()) {
+            updateReading();
+        }
     }
 
     // How it ends.
@@ -422,6 +568,8 @@ public abstract class Endpoint implements Source, StreamListener {
             closed = true;
             congestion.letGo();
             backpressure.clear();
+            queue = null;
+            stateChanged();
             gone();
         }
     }

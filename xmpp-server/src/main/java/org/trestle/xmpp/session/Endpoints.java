@@ -46,8 +46,10 @@ public final class Endpoints {
     public void add(Endpoint endpoint) {
         byId.put(endpoint.id(), endpoint);
         changed();
-        endpoint.onLoop(() ->
-                byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint));
+        endpoint.onLoop(() -> {
+            byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint);
+            endpoint.watchStream();
+        });
     }
 
     /** Runs {@code task} on each loop that has endpoints, with those of that loop. */

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.session;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.trestle.xmpp.stanza.StanzaBytes;
@@ -15,6 +16,9 @@ public final class Heard {
     private static final int MOST = 1_000;
     /** So many numbers before the last one are told apart. */
     private static final int WINDOW = Long.SIZE;
+
+    /** The heap of one sender: its name, its window and the map's entry. */
+    private static final int SENDER_BYTES = 144;
 
     private static final class Window {
         int last;
@@ -66,6 +70,20 @@ public final class Heard {
         boolean isNew = (window.before & bit) == 0;
         window.before |= bit;
         return isNew;
+    }
+
+    /** Returns an estimate of the heap that the filter holds, in bytes. */
+    public long footprint() {
+        return (long) bySender.size() * SENDER_BYTES;
+    }
+
+    /** Forgets all but the most recent senders. */
+    void trim(int senders) {
+        Iterator<String> oldestFirst = bySender.keySet().iterator();
+        while (bySender.size() > senders) {
+            oldestFirst.next();
+            oldestFirst.remove();
+        }
     }
 
     void write(ByteBuf out) {

@@ -21,6 +21,17 @@ import org.trestle.xmpp.xml.Namespaces;
  * (RFC 6121 4). Confined to the loop of the session.
  */
 final class OwnPresence {
+    private static final long MAX_DIRECTED_BYTES = 512 * 1024;
+
+    /** An address and its entry in the set, apart from its text, which it holds in three forms. */
+    private static final int ADDRESS_BYTES = 200;
+
+    private static final int BYTES_PER_ADDRESS_CHAR = 3;
+
+    private static final StanzaError NO_MEMORY = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server has no memory to keep this presence; send a smaller one, or try again later");
+
     private final ClientSession session;
     private final Sessions sessions;
     private final Set<Jid> directed = new LinkedHashSet<>(0);
@@ -42,13 +53,18 @@ final class OwnPresence {
             directed.remove(to);
             session.changed();
         } else if (!directed.contains(to)) {
-            if (directed.size() >= session.context().limits().maxDirected()) {
+            if (directed.size() >= session.context().limits().maxDirected()
+                    || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
                 bounce(
                         sent,
                         StanzaError.of(
                                 StanzaError.Condition.RESOURCE_CONSTRAINT,
                                 "this session has told " + directed.size()
                                         + " addresses of its presence, no more fit"));
+                return;
+            }
+            if (!admitsGrowth(footprint(to))) {
+                bounce(sent, NO_MEMORY);
                 return;
             }
             directed.add(to);
@@ -69,6 +85,11 @@ final class OwnPresence {
                     StanzaError.of(StanzaError.Condition.BAD_REQUEST, "a priority is a whole number from -128 to 127"));
             return;
         }
+        if (sent.type() == Presence.Type.AVAILABLE
+                && !admitsGrowth(sent.footprint() - (last == null ? 0 : last.footprint()))) {
+            bounce(sent, NO_MEMORY);
+            return;
+        }
         byte[] attributes = Availability.withCopies(
                 priority == null || sent.type() == Presence.Type.UNAVAILABLE
                         ? Availability.connected()
@@ -81,7 +102,7 @@ final class OwnPresence {
         int number = ++announcements;
         announcing = number;
         published = attributes;
-        session.until(sessions.publish(session, attributes)
+        session.until(publish(sent, attributes)
                 .whenComplete((done, failed) -> session.onLoop(() -> {
                     // Of several that waited for the directory the last one counts: presence is a state.
                     if (announcing == number) {
@@ -94,6 +115,34 @@ final class OwnPresence {
                         }
                     }
                 })));
+    }
+
+    private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
+        CompletionStage<Void> written = sessions.publish(session, attributes);
+        session.pending(sent, written);
+        return written;
+    }
+
+    /** Returns an estimate of the heap that the stored presence and the directed addresses hold, in bytes. */
+    long footprint() {
+        return (last == null ? 0 : last.footprint()) + directedBytes();
+    }
+
+    private long directedBytes() {
+        long bytes = 0;
+        for (Jid address : directed) {
+            bytes += footprint(address);
+        }
+        return bytes;
+    }
+
+    private static int footprint(Jid address) {
+        return ADDRESS_BYTES + BYTES_PER_ADDRESS_CHAR * address.toString().length();
+    }
+
+    private boolean admitsGrowth(long bytes) {
+        long now = footprint();
+        return session.admission().admitsState(now, now + bytes);
     }
 
     private void announced(Presence sent) {

@@ -1,10 +1,13 @@
 package org.trestle.xmpp.session;
 
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
 
 /** Decides how far the owner of an address is trusted with node-wide budgets. Every node gives the same answer. Thread-safe. */
 public final class PeerPriorities {
@@ -44,5 +47,20 @@ public final class PeerPriorities {
             return Priority.ANONYMOUS;
         }
         return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;
+    }
+
+    /**
+     * Returns the priority of a stanza that is routed without a source, or null if it is the server's own. A user's message is routed
+     * in this way when a room passes it on, or when its first recipient has gone.
+     */
+    public @Nullable Priority ofUnknownSender(Stanza stanza) {
+        Jid from = stanza.from();
+        if (!(stanza instanceof Message) || from == null) {
+            return null;
+        }
+        if (stanza.isError()) {
+            return Priority.RESERVED;
+        }
+        return from.local() == null ? null : of(from);
     }
 }

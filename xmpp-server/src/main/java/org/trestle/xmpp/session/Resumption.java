@@ -28,7 +28,7 @@ final class Resumption implements StreamManagement {
     private final ClientSession session;
     private final SessionContext context;
     private final ManagementLimits limits;
-    private final Unacknowledged unacknowledged = new Unacknowledged();
+    private final Unacknowledged unacknowledged;
     private final SessionReport report;
     /** What is sent while it is not known yet what was sent before, by another node; null when it is. */
     private @Nullable List<Early> early;
@@ -48,6 +48,7 @@ final class Resumption implements StreamManagement {
         this.session = session;
         this.context = context;
         this.limits = context.limits().management();
+        this.unacknowledged = new Unacknowledged(session.memory());
         this.report = new SessionReport(session, context.copies());
         this.taken = new Taken(session, context, report);
     }
@@ -116,6 +117,7 @@ final class Resumption implements StreamManagement {
                 stanza, copy, context.timers().now(), context.position().getAsLong());
         if (waiting != null) {
             waiting.add(new Early(sent, report.sender(), report.number()));
+            session.memory().retain(stanza);
             report.from("", 0);
             return true;
         }
@@ -222,6 +224,10 @@ final class Resumption implements StreamManagement {
         if (!unacknowledged.acknowledge(count)) {
             return tooHigh(count);
         }
+        // A client can claim stanzas that are still withheld. They are no longer charged, so they must not stay here.
+        while (withheld != null && withheld.size() > unacknowledged.size()) {
+            withheld.run();
+        }
         requested = false;
         report.counted();
         askWhenMany();
@@ -256,9 +262,7 @@ final class Resumption implements StreamManagement {
                 acknowledged,
                 context.timers().now());
         report.restore(copy);
-        List<Early> waiting = early == null ? List.of() : early;
-        early = null;
-        for (Early each : Early.inOrder(waiting)) {
+        for (Early each : Early.inOrder(drainEarly())) {
             if (each.number() == 0 || report.isNew(each.sender(), each.number())) {
                 unacknowledged.add(each.sent());
             }
@@ -356,6 +360,14 @@ final class Resumption implements StreamManagement {
         streamGone();
         cancel();
         unacknowledged.drain();
+        drainEarly();
+    }
+
+    private List<Early> drainEarly() {
+        List<Early> waiting = early == null ? List.of() : early;
+        early = null;
+        waiting.forEach(each -> session.memory().release(each.sent().stanza()));
+        return waiting;
     }
 
     /** The session is over; gives what the client may not have. */
@@ -363,9 +375,7 @@ final class Resumption implements StreamManagement {
         cancel();
         report.end();
         List<Unacknowledged.Sent> left = new ArrayList<>(unacknowledged.drain());
-        if (early != null) {
-            early.forEach(each -> left.add(each.sent()));
-        }
+        drainEarly().forEach(each -> left.add(each.sent()));
         return left;
     }
 

@@ -19,7 +19,8 @@ public record SessionContext(
         SessionMeters meters,
         LoginWatch logins,
         Copies copies,
-        PeerPriorities priorities) {
+        PeerPriorities priorities,
+        SessionMemory memory) {
 
     /** Monotonic time, for intervals. */
     public long nanos() {

@@ -24,11 +24,16 @@ public final class SessionCopy {
     private static final int PRESENT = 5;
     private static final int ABSENT = 6;
 
+    // The heap of the objects around the bytes of a replica, of a queued stanza, and of a presence record.
+    private static final int REPLICA_OVERHEAD_BYTES = 640;
+    private static final int STANZA_OVERHEAD_BYTES = 32;
+    private static final int PRESENT_OVERHEAD_BYTES = 152;
+
     /** Somebody whose presence the client has; {@code session} is empty when it is none. */
     public record Present(String jid, String session) {}
 
     /** Something that every node reads in the log, and says to those who are connected to it. */
-    private record FromLog(long entry, int place, Stanza stanza) {
+    private record FromLog(long entry, int place, Stanza stanza, int sharedBytes) {
         boolean isAfter(long otherEntry, int otherPlace) {
             return entry > otherEntry || (entry == otherEntry && place > otherPlace);
         }
@@ -42,6 +47,10 @@ public final class SessionCopy {
     /** What waits for the client takes so much. */
     private long bytes;
 
+    /** The part of {@link #bytes} that another replica is charged for. */
+    private long sharedBytes;
+
+    private long presentBytes;
     private Heard heard;
     private final Set<Present> present = new LinkedHashSet<>(0);
     private final Deque<FromLog> fromLog = new ArrayDeque<>(1);
@@ -68,6 +77,24 @@ public final class SessionCopy {
     /** The full Jid of the session. */
     public String address() {
         return address;
+    }
+
+    /** Returns an estimate of the heap that this replica holds, in bytes. */
+    public long footprint() {
+        return REPLICA_OVERHEAD_BYTES
+                + address.length()
+                + state.length
+                + (bytes - sharedBytes)
+                + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
+                + heard.footprint()
+                + presentBytes;
+    }
+
+    private void present(boolean available, Present who) {
+        if (available ? present.add(who) : present.remove(who)) {
+            int size = PRESENT_OVERHEAD_BYTES + who.jid.length() + who.session.length();
+            presentBytes += available ? size : -size;
+        }
     }
 
     // Words, as the session's node writes them, and as they are heard.
@@ -121,8 +148,8 @@ public final class SessionCopy {
                 handled = in.readInt();
                 acknowledge(in.readInt());
             }
-            case PRESENT -> present.add(new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
-            case ABSENT -> present.remove(new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
+            case PRESENT -> present(true, new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
+            case ABSENT -> present(false, new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
             default -> throw new IllegalArgumentException("a word of kind " + kind);
         }
     }
@@ -141,7 +168,9 @@ public final class SessionCopy {
             entry = newEntry;
             place = newPlace;
             while (!fromLog.isEmpty() && !fromLog.element().isAfter(entry, place)) {
-                bytes -= Congestion.size(fromLog.remove().stanza);
+                FromLog sent = fromLog.remove();
+                bytes -= sent.stanza.footprint();
+                sharedBytes -= sent.sharedBytes;
             }
         }
     }
@@ -149,13 +178,15 @@ public final class SessionCopy {
     /**
      * The log says this to the session. Its node says so, too, and when that does not happen any more, it was not said.
      *
+     * @param shared whether another replica holds the same payload and is charged for it
      * @return false when more waits for the client than these limits allow
      */
-    public boolean tell(Stanza stanza, long newEntry, int newPlace, ManagementLimits limits) {
-        FromLog said = new FromLog(newEntry, newPlace, stanza);
+    public boolean tell(Stanza stanza, long newEntry, int newPlace, boolean shared, ManagementLimits limits) {
+        FromLog said = new FromLog(newEntry, newPlace, stanza, shared ? stanza.payload().length : 0);
         if (isTold && said.isAfter(entry, place)) {
             fromLog.add(said);
-            bytes += Congestion.size(stanza);
+            bytes += stanza.footprint();
+            sharedBytes += said.sharedBytes;
         }
         return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
     }
@@ -221,7 +252,7 @@ public final class SessionCopy {
         }
         copy.heard = Heard.read(in);
         for (long count = StanzaBytes.number(in); count > 0; count--) {
-            copy.present.add(new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
+            copy.present(true, new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
         }
         copy.entry = StanzaBytes.number(in);
         copy.place = (int) StanzaBytes.number(in);

@@ -17,6 +17,7 @@ import java.time.Duration;
  *     is a sign of life (RFC 6120 4.6.1), and after half of this time it is sent one
  * @param answer how long it may take to answer that
  * @param management of sessions that have their stanzas acknowledged
+ * @param memory the limits of all endpoints of the node together
  */
 public record SessionLimits(
         int maxSessions,
@@ -27,7 +28,8 @@ public record SessionLimits(
         Duration slowReader,
         Duration idle,
         Duration answer,
-        ManagementLimits management) {
+        ManagementLimits management,
+        MemoryLimits memory) {
 
     /** What a node uses when nothing is configured. */
     public static final SessionLimits DEFAULT = new SessionLimits(
@@ -51,6 +53,30 @@ public record SessionLimits(
             Duration idle,
             Duration answer) {
         this(maxSessions, maxDirected, excess, presences, hold, slowReader, idle, answer, ManagementLimits.DEFAULT);
+    }
+
+    /** Uses the memory limits that follow from the size of the heap. */
+    public SessionLimits(
+            int maxSessions,
+            int maxDirected,
+            int excess,
+            int presences,
+            Duration hold,
+            Duration slowReader,
+            Duration idle,
+            Duration answer,
+            ManagementLimits management) {
+        this(
+                maxSessions,
+                maxDirected,
+                excess,
+                presences,
+                hold,
+                slowReader,
+                idle,
+                answer,
+                management,
+                MemoryLimits.DEFAULT);
     }
 
     public SessionLimits {

@@ -13,6 +13,8 @@ public final class SessionMeters {
     private final Counter notHeld;
     private final Counter holdExpired;
     private final Counter overrun;
+    private final Counter shed;
+    private final Counter omitted;
     private final Counter lost;
     private final Counter resumed;
     private final Counter notResumed;
@@ -32,6 +34,10 @@ public final class SessionMeters {
         notHeld = registry.counter("xmpp.source.not-held");
         holdExpired = registry.counter("xmpp.source.hold-expired");
         overrun = registry.counter("xmpp.endpoint.closed", "why", "overrun");
+        shed = registry.counter("xmpp.endpoint.closed", "why", "memory");
+        omitted = Counter.builder("xmpp.endpoint.omitted")
+                .description("Room stanzas of anonymous occupants that were not sent to an account that is far behind")
+                .register(registry);
         lost = registry.counter("xmpp.resumption", "event", "lost");
         resumed = registry.counter("xmpp.resumption", "event", "resumed");
         notResumed = registry.counter("xmpp.resumption", "event", "refused");
@@ -71,6 +77,14 @@ public final class SessionMeters {
     /** A source went on although a receiver still does not read. */
     void holdExpired() {
         holdExpired.increment();
+    }
+
+    void shed() {
+        shed.increment();
+    }
+
+    void omitted() {
+        omitted.increment();
     }
 
     void overrun() {

@@ -7,6 +7,9 @@ import org.trestle.xmpp.jid.Jid;
 
 /** What the heir of this node is told of one session that can be resumed. Confined to the loop of the session. */
 final class SessionReport {
+    /** The duplicate filter keeps this many senders while the node is short of memory. */
+    private static final int SENDERS_UNDER_PRESSURE = 64;
+
     private final ClientSession session;
     private final Copies copies;
     private @Nullable Heard heard;
@@ -24,6 +27,9 @@ final class SessionReport {
     private final Deque<Unique> unique = new ArrayDeque<>(0);
 
     private boolean isTold;
+    /** Whether replication is interrupted for lack of memory, and resumes when the session's queue is small. */
+    private boolean isPaused;
+
     private boolean isTouched;
     private boolean isChanged;
 
@@ -37,10 +43,43 @@ final class SessionReport {
     /** From now on the heir is told; also when it should have been before, and nobody was there. */
     void begin() {
         isTold = true;
-
+        isPaused = false;
+        session.memory().replicated(copies.isOn());
         if (copies.isOn()) {
             copies.whole(session);
         }
+    }
+
+    /** Removes the replica from the standby until the session's queue is small. */
+    void pause() {
+        if (isTold) {
+            end();
+            isPaused = true;
+        }
+    }
+
+    private void pauseIfTooLarge() {
+        if (isTold && copies.isOn() && session.memory().isTooLargeToReplicate()) {
+            session.context().memory().replicas().recordRefusal();
+            pause();
+        }
+    }
+
+    /** Called about once a second. */
+    void tick() {
+        EndpointMemory memory = session.memory();
+        memory.replicated(isTold && copies.isOn());
+        if (isPaused && memory.backlogBytes() <= MemoryLimits.SMALL_BACKLOG_BYTES && !memory.isTooLargeToReplicate()) {
+            begin();
+        }
+        if (heard != null && session.admission().isUnderPressure()) {
+            heard.trim(SENDERS_UNDER_PRESSURE);
+        }
+    }
+
+    /** Returns the heap that the duplicate filter holds, in bytes. */
+    long footprint() {
+        return heard == null ? 0 : heard.footprint();
     }
 
     boolean isTold() {
@@ -50,6 +89,8 @@ final class SessionReport {
     /** What the heir knows stays as it is: something that was said of the session may be lost, and what follows would not fit. */
     void stop() {
         isTold = false;
+        isPaused = false;
+        session.memory().replicated(false);
         unique.forEach(each ->
                 session.context().switchboard().later(session.id(), each.sent.stanza(), each.sender, each.number));
         unique.clear();
@@ -60,6 +101,8 @@ final class SessionReport {
             copies.over(session);
         }
         isTold = false;
+        isPaused = false;
+        session.memory().replicated(false);
     }
 
     /** Whether the session has not had this stanza, by its sender's number. */
@@ -98,6 +141,7 @@ final class SessionReport {
     }
 
     void sent(Unacknowledged.Sent sent, @Nullable Source source) {
+        pauseIfTooLarge();
         if (isTold && copies.isOn()) {
             SessionCopy.writeSent(copies.word(session), sender, number, entry, place, sent);
             if (number != 0 && source instanceof Endpoint here && !here.isResumable()) {
@@ -125,6 +169,7 @@ final class SessionReport {
 
     /** Something in the {@link SessionState} is another. */
     void changed() {
+        pauseIfTooLarge();
         if (isTold) {
             isChanged = true;
             counted();
@@ -134,6 +179,9 @@ final class SessionReport {
     /** At the end of the turn. */
     void write(int handled, int acknowledged) {
         isTouched = false;
+        if (isPaused) {
+            return;
+        }
         if (isChanged) {
             isChanged = false;
             SessionCopy.writeState(copies.word(session), session.state());

@@ -32,12 +32,18 @@ final class Unacknowledged {
     }
 
     private final Queue<Sent> queue = new ArrayDeque<>(4);
+    private final EndpointMemory memory;
     private long bytes;
     private int acknowledged;
 
+    Unacknowledged(EndpointMemory memory) {
+        this.memory = memory;
+    }
+
     void add(Sent sent) {
         queue.add(sent);
-        bytes += Congestion.size(sent.stanza());
+        bytes += sent.stanza().footprint();
+        memory.retain(sent.stanza());
     }
 
     /** The client has so many; false when that is more than it was sent, and nothing is changed. */
@@ -49,7 +55,9 @@ final class Unacknowledged {
         }
         acknowledged = count;
         for (int i = 0; i < fresh; i++) {
-            bytes -= Congestion.size(queue.remove().stanza());
+            Stanza stanza = queue.remove().stanza();
+            bytes -= stanza.footprint();
+            memory.release(stanza);
         }
         return true;
     }
@@ -96,6 +104,7 @@ final class Unacknowledged {
     List<Sent> drain() {
         List<Sent> all = all();
         acknowledged = sent();
+        all.forEach(sent -> memory.release(sent.stanza()));
         queue.clear();
         bytes = 0;
         return all;

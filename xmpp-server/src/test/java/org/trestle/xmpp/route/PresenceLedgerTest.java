@@ -4,8 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.PresenceLedger.Told;
 
@@ -15,13 +19,14 @@ final class PresenceLedgerTest {
     private static final Told BOB = new Told("s1", Jid.of("bob@trestle.test/b"));
     private static final Told DAVE = new Told("s2", Jid.of("dave@trestle.test/d"));
 
-    private final PresenceLedger ledger = new PresenceLedger(2);
+    private final Budget budget = new Budget(Resource.PRESENCE_TRACKING, 10_000, new SimpleMeterRegistry());
+    private final PresenceLedger ledger = new PresenceLedger(2, budget);
 
     @Test
     void whoWasToldIsKnownOnceAtTheEnd() {
-        ledger.add(ALICE, BOB);
-        ledger.add(ALICE, BOB);
-        ledger.add(ALICE, DAVE);
+        ledger.add(ALICE, BOB, Priority.ACCOUNT);
+        ledger.add(ALICE, BOB, Priority.ACCOUNT);
+        ledger.add(ALICE, DAVE, Priority.ACCOUNT);
         assertEquals(Set.of(BOB, DAVE), ledger.end(ALICE));
         assertEquals(Set.of(), ledger.end(ALICE));
         assertEquals(0, ledger.size());
@@ -29,7 +34,7 @@ final class PresenceLedgerTest {
 
     @Test
     void whoWasToldOfTheGoodbyeIsNotToldAgain() {
-        ledger.add(ALICE, BOB);
+        ledger.add(ALICE, BOB, Priority.ACCOUNT);
         assertTrue(ledger.remove(ALICE, BOB));
         assertFalse(ledger.remove(ALICE, BOB));
         assertEquals(Set.of(), ledger.end(ALICE));
@@ -37,9 +42,9 @@ final class PresenceLedgerTest {
 
     @Test
     void anAudienceThatLeftIsForgottenEverywhere() {
-        ledger.add(ALICE, BOB);
-        ledger.add(CAROL, BOB);
-        ledger.add(CAROL, DAVE);
+        ledger.add(ALICE, BOB, Priority.ACCOUNT);
+        ledger.add(CAROL, BOB, Priority.ACCOUNT);
+        ledger.add(CAROL, DAVE, Priority.ACCOUNT);
         ledger.forget("s1");
         assertEquals(Set.of(DAVE), ledger.end(CAROL));
         assertEquals(0, ledger.size());
@@ -47,11 +52,11 @@ final class PresenceLedgerTest {
 
     @Test
     void anAudienceRemembersABoundedNumber() {
-        assertTrue(ledger.add(ALICE, BOB));
-        assertTrue(ledger.add(CAROL, BOB));
-        assertFalse(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB));
-        assertTrue(ledger.add(ALICE, BOB));
+        assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
+        assertTrue(ledger.add(CAROL, BOB, Priority.ACCOUNT));
+        assertFalse(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
+        assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
         ledger.end(ALICE);
-        assertTrue(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB));
+        assertTrue(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
     }
 }

@@ -30,6 +30,7 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BindResult;
+import org.trestle.xmpp.stream.BufferWatch;
 import org.trestle.xmpp.stream.ComponentVerdict;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
@@ -65,6 +66,11 @@ final class Peer {
 
     private volatile boolean endedItself;
     private @Nullable WriteWatch watch;
+    private @Nullable BufferWatch buffers;
+
+    /** The bytes that the peer has not read; negative while it reads. */
+    private long unread = -1;
+
     private int sent;
     /** What the server has for the connection while that takes nothing; null while it does. */
     private @Nullable List<Stanza> stuck;
@@ -297,6 +303,12 @@ final class Peer {
         return this;
     }
 
+    /** From now on what the peer is sent counts as unread output in direct memory. */
+    Peer stopsReading() throws Exception {
+        on(() -> unread = 0);
+        return writable(false);
+    }
+
     /** The connection breaks without a word. */
     Peer breaks() throws Exception {
         on(() -> {
@@ -395,6 +407,9 @@ final class Peer {
     private void over(@Nullable StreamError error, boolean broken) {
         if (open) {
             open = false;
+            if (buffers != null) {
+                buffers.directOutput(0);
+            }
             ended.complete(error);
             // As a real stream does: its end is told a turn of the loop later.
             loop.execute(() -> {
@@ -464,6 +479,10 @@ final class Peer {
                 return false;
             }
             int count = ++sent;
+            if (unread >= 0 && buffers != null) {
+                unread += stanza.payload().length;
+                buffers.directOutput(unread);
+            }
             if (stuck != null) {
                 return stuck.add(stanza);
             }
@@ -476,6 +495,11 @@ final class Peer {
         @Override
         public void watch(WriteWatch other) {
             watch = other;
+        }
+
+        @Override
+        public void watchBuffers(BufferWatch other) {
+            buffers = other;
         }
 
         @Override

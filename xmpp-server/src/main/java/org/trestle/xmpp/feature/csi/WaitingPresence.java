@@ -12,6 +12,7 @@ import org.trestle.xmpp.session.CsiQueue;
 import org.trestle.xmpp.stanza.ChatStates;
 import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -22,12 +23,15 @@ final class WaitingPresence implements CsiQueue {
     /** Senders whose presence waits. */
     static final int MOST = 1_000;
 
-    /** Bytes of the presence that waits. */
+    /** The limit of the queued presence, without the fixed overhead of each stanza. */
     static final int MOST_BYTES = 256 * 1024;
 
     private static final ElementFilter CHAT_STATE = new ElementFilter(
             List.of("active", "composing", "paused", "inactive", "gone"),
             element -> element.namespace().equals(ChatStates.NAMESPACE));
+
+    private static final int OVERHEAD_BYTES =
+            new Presence(Presence.Type.AVAILABLE, null, null, null, null, Payload.EMPTY).footprint();
 
     private static final String CARBONS = "urn:xmpp:carbons:2";
 
@@ -68,10 +72,10 @@ final class WaitingPresence implements CsiQueue {
         // Taken out first: the last word of a sender has its place where it was said.
         Presence before = waiting.remove(from);
         if (before != null) {
-            bytes -= before.payload().length;
+            bytes -= before.footprint() - OVERHEAD_BYTES;
             saved.increment();
         }
-        int size = presence.payload().length;
+        int size = presence.footprint() - OVERHEAD_BYTES;
         if (waiting.size() == MOST || bytes + size > MOST_BYTES) {
             return false;
         }
@@ -96,6 +100,11 @@ final class WaitingPresence implements CsiQueue {
         }
         Element forwarded = copy == null ? null : copy.child("forwarded", "urn:xmpp:forward:0");
         return forwarded == null ? null : forwarded.child("message", Namespaces.CLIENT);
+    }
+
+    @Override
+    public long footprint() {
+        return bytes + (long) waiting.size() * OVERHEAD_BYTES;
     }
 
     @Override

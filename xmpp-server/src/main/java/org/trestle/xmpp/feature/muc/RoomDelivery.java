@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.Run.Reader;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
@@ -75,6 +76,9 @@ final class RoomDelivery {
 
     private int place;
 
+    /** The real address of the occupant who has caused the current event; null if the room has. */
+    private @Nullable Jid author;
+
     /** That of the event before. */
     private @Nullable Audience last;
 
@@ -96,6 +100,12 @@ final class RoomDelivery {
 
     void nextEvent() {
         place += SPACE;
+        author = null;
+    }
+
+    /** Names the occupant who has caused the current event; see {@link Endpoint#tell(Stanza, long, int, Jid)}. */
+    void author(@Nullable Occupant who) {
+        author = who == null ? null : who.jid();
     }
 
     /** Nothing more comes for now. */
@@ -113,9 +123,9 @@ final class RoomDelivery {
         Audience audience = audience(live.occupants());
         audience.here.forEach((loop, readers) -> {
             if (when != When.SOON || readers.size() < MANY) {
-                plan(loop, new Run(readers, hooks).add(line, entry, place), when);
+                plan(loop, new Run(readers, hooks).add(line, entry, place, author), when);
             } else if (runs.computeIfAbsent(loop, first -> new Run(readers, hooks))
-                            .add(line, entry, place)
+                            .add(line, entry, place, author)
                             .size()
                     == LONGEST) {
                 endRun(loop);
@@ -166,7 +176,7 @@ final class RoomDelivery {
         Run run = new Run(List.of(new Reader(who, here)), hooks);
         for (int i = 0; i < all.size(); i++) {
             Stanza stanza = all.get(i);
-            run.add(to -> stanza, entry, place + i);
+            run.add(to -> stanza, entry, place + i, null);
         }
         plan(here.loop(), run, when);
     }

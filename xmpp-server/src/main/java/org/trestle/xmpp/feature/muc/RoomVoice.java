@@ -116,6 +116,7 @@ final class RoomVoice {
                 : to -> to.nick().equals(who.nick()) || rules.sees(live.address(), to.jid(), who.jid())
                         ? message
                         : null;
+        delivery.author(who);
         delivery.all(live, line, When.SOON);
         if (rules.areMeetings() && RoomTalk.isSubject(message)) {
             book.listeners(each -> each.retitled(live.address()));
@@ -171,6 +172,7 @@ final class RoomVoice {
             delivery.tell(who, all, when);
         }
         if (who.first() && live.shows(who)) {
+            delivery.author(who);
             delivery.all(live, to -> to.nick().equals(who.nick()) ? null : line.to(to), when);
         }
         book.listeners(each -> each.came(live.address(), who, endpoints.get(who.session()) != null));
@@ -180,6 +182,7 @@ final class RoomVoice {
         Occupant who = live.called(changed.nick());
         if (who != null) {
             Line line = present(live, who, changed.codes(), changed.reason());
+            delivery.author(changed.codes().isEmpty() ? who : null);
             boolean shown = live.shows(who);
             if (shown) {
                 live.takeTurned(who.nick());
@@ -293,6 +296,7 @@ final class RoomVoice {
         }
         boolean missed = !went.still() && live.shows(went.who()) != live.takeTurned(who.nick());
         if (missed) {
+            delivery.author(who);
             delivery.all(live, to -> to.session().equals(who.session()) ? null : line.to(to));
         }
         if (went.codes().contains(307) && !went.reason().actor().isEmpty()) {

@@ -3,6 +3,7 @@ package org.trestle.xmpp.feature.muc;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
@@ -16,7 +17,11 @@ final class Run implements Runnable {
     record Reader(Occupant who, Endpoint endpoint) {}
 
     /** @param stanzas one for each reader, and null for who is not told; or one for all of them */
-    private record Event(@Nullable Stanza[] stanzas, long entry, int place) {
+    private record Event(
+            @Nullable Stanza[] stanzas,
+            long entry,
+            int place,
+            @Nullable Jid author) {
         @Nullable
         Stanza to(int reader) {
             return stanzas[stanzas.length == 1 ? 0 : reader];
@@ -33,12 +38,12 @@ final class Run implements Runnable {
     }
 
     /** Who gets what is decided now, while the room is as the log says at this place. */
-    Run add(RoomDelivery.Line line, long entry, int place) {
+    Run add(RoomDelivery.Line line, long entry, int place, @Nullable Jid author) {
         Stanza[] stanzas = new Stanza[line instanceof RoomDelivery.Alike ? 1 : readers.size()];
         for (int i = 0; i < stanzas.length; i++) {
             stanzas[i] = line.to(readers.get(i).who);
         }
-        events.add(new Event(stanzas, entry, place));
+        events.add(new Event(stanzas, entry, place, author));
         return this;
     }
 
@@ -59,7 +64,7 @@ final class Run implements Runnable {
             for (Event event : events) {
                 Stanza stanza = addressed(event.to(i), who);
                 if (stanza != null && hooks.screened(stanza, null) == null) {
-                    reader.tell(stanza, event.entry, event.place);
+                    reader.tell(stanza, event.entry, event.place, event.author);
                 }
             }
             if (events.size() >= RoomPace.ENOUGH) {

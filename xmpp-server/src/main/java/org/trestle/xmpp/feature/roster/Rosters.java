@@ -1,10 +1,7 @@
 package org.trestle.xmpp.feature.roster;
 
-import java.util.Iterator;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +9,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.xmpp.feature.Turns;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.ClientSession;
@@ -28,8 +26,7 @@ final class Rosters {
     /** Its rows go with their accounts. */
     static final String TABLE = Accounts.BELONGINGS + "rosters";
 
-    /** Rosters that are kept as objects, beside their rows. */
-    static final int CACHED = 20_000;
+    private static final int CACHE_HEAP_PERCENT = 1;
 
     /** How often a change is tried. */
     static final int ATTEMPTS = 50;
@@ -50,7 +47,7 @@ final class Rosters {
     private final RosterMeters meters;
     private final Turns actors = new Turns();
     private final Turns contacts = new Turns();
-    private final Map<BareJid, Held> cache = new ConcurrentHashMap<>();
+    private final RosterCache cache = new RosterCache(NodeMemory.heapPercent(CACHE_HEAP_PERCENT));
 
     Rosters(Tables tables, RosterLimits limits, RosterMeters meters) {
         this.tables = tables;
@@ -83,19 +80,9 @@ final class Rosters {
             return null;
         }
         if (cached == null || cached.version < held.version) {
-            keep(account, held);
+            cache.put(account, held, row.value().length);
         }
         return held;
-    }
-
-    private void keep(BareJid account, Held held) {
-        if (cache.size() >= CACHED) {
-            Iterator<BareJid> any = cache.keySet().iterator();
-            if (any.hasNext()) {
-                cache.remove(any.next());
-            }
-        }
-        cache.put(account, held);
     }
 
     void forget(BareJid account) {

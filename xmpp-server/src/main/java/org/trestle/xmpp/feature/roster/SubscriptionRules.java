@@ -1,6 +1,7 @@
 package org.trestle.xmpp.feature.roster;
 
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
@@ -128,17 +129,18 @@ final class SubscriptionRules implements PresenceRules {
         }
         Object turn = new Object();
         session.hold(turn);
-        session.until(rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs))
-                .whenComplete((draft, failed) -> session.afterwards(() -> {
-                    session.release(turn);
-                    StanzaError refusal =
-                            failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
-                    if (refusal == null) {
-                        draft.onward().forEach(stanza -> switchboard.route(stanza, session));
-                    } else if (!session.willResend()) {
-                        refuse(session, stamped, refusal);
-                    }
-                })));
+        CompletionStage<Draft> changed =
+                rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs));
+        session.pending(stamped, changed);
+        session.until(changed.whenComplete((draft, failed) -> session.afterwards(() -> {
+            session.release(turn);
+            StanzaError refusal = failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
+            if (refusal == null) {
+                draft.onward().forEach(stanza -> switchboard.route(stanza, session));
+            } else if (!session.willResend()) {
+                refuse(session, stamped, refusal);
+            }
+        })));
     }
 
     private static void refuse(ClientSession session, Presence sent, StanzaError why) {

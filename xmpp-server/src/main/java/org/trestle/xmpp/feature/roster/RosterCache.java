@@ -1,0 +1,49 @@
+package org.trestle.xmpp.feature.roster;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.BareJid;
+
+/** Keeps parsed rosters within a limit in bytes, by evicting the least recently stored ones. Reads take no lock. Thread-safe. */
+final class RosterCache {
+    /** The objects of a parsed roster take about this multiple of its row. */
+    private static final int PARSED_FACTOR = 5;
+
+    private static final int ENTRY_BYTES = 256;
+
+    private final long maxBytes;
+    private final Map<BareJid, Rosters.Held> rosters = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final Map<BareJid, Long> sizesOldestFirst = new LinkedHashMap<>();
+    private long bytes;
+
+    RosterCache(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    Rosters.@Nullable Held get(BareJid account) {
+        return rosters.get(account);
+    }
+
+    synchronized void put(BareJid account, Rosters.Held roster, int rowBytes) {
+        remove(account);
+        long size = ENTRY_BYTES + (long) rowBytes * PARSED_FACTOR;
+        while (bytes + size > maxBytes && !sizesOldestFirst.isEmpty()) {
+            remove(sizesOldestFirst.keySet().iterator().next());
+        }
+        rosters.put(account, roster);
+        sizesOldestFirst.put(account, size);
+        bytes += size;
+    }
+
+    synchronized void remove(BareJid account) {
+        Long size = sizesOldestFirst.remove(account);
+        if (size != null) {
+            rosters.remove(account);
+            bytes -= size;
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ManagementLimits;
+import org.trestle.xmpp.session.MemoryLimits;
+import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stream.ResumeResult;
+
+/** Three replicating nodes with small memory budgets. Every test must leave all budgets at zero once its peers have gone. */
+abstract class SmallMemoryCluster {
+    static final int MIB = 1024 * 1024;
+    static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
+    static final Duration RESUMPTION = ManagementLimits.DEFAULT.resumption();
+
+    private static final List<Resource> BUDGETS = List.of(
+            Resource.SESSION_MEMORY,
+            Resource.SESSION_OUTPUT,
+            Resource.SESSION_REPLICAS,
+            Resource.ROUTING_QUEUES,
+            Resource.PRESENCE_TRACKING);
+
+    private final List<Peer> peers = new ArrayList<>();
+    TestCluster cluster;
+
+    @BeforeEach
+    void start() throws Exception {
+        SessionLimits usual = SessionLimits.DEFAULT;
+        Duration never = Duration.ofHours(1);
+        cluster = new TestCluster(
+                        3,
+                        new SessionLimits(
+                                usual.maxSessions(),
+                                usual.maxDirected(),
+                                usual.excess(),
+                                usual.presences(),
+                                usual.hold(),
+                                usual.slowReader(),
+                                never,
+                                never,
+                                usual.management(),
+                                MEMORY))
+                .withHeirs();
+    }
+
+    @AfterEach
+    void everythingIsReleased() throws Exception {
+        try {
+            for (Peer peer : peers) {
+                peer.closes();
+            }
+            cluster.settleAll();
+            // The standby takes over the sessions of a lost node, and then they expire like any other.
+            for (int round = 0; round < 2; round++) {
+                cluster.timers.advance(RESUMPTION.plusSeconds(1));
+                cluster.settleAll();
+                cluster.settleAll();
+            }
+            for (TestCluster.Node node : cluster.nodes) {
+                if (!node.dead) {
+                    for (Resource budget : BUDGETS) {
+                        assertEquals(0, used(node, budget), budget + " of " + node.id);
+                    }
+                    assertTrue(node.core.memory().hasNoLargeQueues());
+                }
+            }
+        } finally {
+            cluster.close();
+        }
+    }
+
+    static long used(TestCluster.Node node, Resource budget) {
+        return (long) node.registry
+                .get(Budget.USED_METER)
+                .tag(Budget.TAG, budget.id())
+                .gauge()
+                .value();
+    }
+
+    long used(int node, Resource budget) {
+        return used(cluster.node(node), budget);
+    }
+
+    Peer track(Peer peer) {
+        peers.add(peer);
+        return peer;
+    }
+
+    Peer account(int node, String name) throws Exception {
+        return track(cluster.node(node).client(name, null));
+    }
+
+    Peer anonymous(int node) throws Exception {
+        return account(node, AnonymousNames.next());
+    }
+
+    /** Enables resumption and breaks the connection. Returns the name by which the session is resumed. */
+    static String detach(Peer peer) throws Exception {
+        String id = ThreeHeirs.enabled(peer);
+        peer.breaks();
+        return id;
+    }
+
+    Peer resume(Peer old, int node, String id) throws Exception {
+        Peer fresh = new Peer(cluster.loop(), BareJid.of(old.jid.bare().toString()));
+        assertInstanceOf(ResumeResult.Resumed.class, old.resume(cluster.node(node), fresh, id, 0));
+        cluster.settle();
+        return track(fresh);
+    }
+
+    /** Sends messages in batches that the routing budget holds, and waits until they have arrived or bounced. */
+    void flood(Peer from, Jid to, int count, int bytes) throws Exception {
+        flood(from, Message.Type.CHAT, to, count, bytes);
+    }
+
+    void flood(Peer from, Message.Type type, Jid to, int count, int bytes) throws Exception {
+        String body = "x".repeat(bytes);
+        int batch = Math.max(1, 200_000 / (bytes + 256));
+        for (int i = 1; i <= count; i++) {
+            from.message(type, to.toString(), body);
+            if (i % batch == 0 || i == count) {
+                cluster.settleAll();
+            }
+        }
+    }
+
+    void pass(int seconds) throws Exception {
+        for (int i = 0; i < seconds; i++) {
+            cluster.timers.advance(Duration.ofSeconds(1));
+            cluster.settle();
+        }
+    }
+
+    static boolean isAlive(Peer peer) {
+        return !peer.endpoint().isClosed();
+    }
+}
