@@ -107,7 +107,7 @@ final class Output {
         }
         context().write(room, promise());
         // A write watch must not hear of a stanza before its sender has recorded it.
-        if (bytes >= LARGE_BYTES && watch == null && !blocked) {
+        if (bytes >= LARGE_BYTES && buffers != null && watch == null && !blocked) {
             context().flush();
         }
         report();
