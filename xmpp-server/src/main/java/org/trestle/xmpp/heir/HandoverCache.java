@@ -19,7 +19,9 @@ final class HandoverCache {
     private final Duration lifetime;
     private final long maxFetchedBytes;
 
-    // Guarded by this.
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
     private final Map<String, Entry> entries = new HashMap<>();
     private final Map<String, Integer> fetchedOldestFirst = new LinkedHashMap<>();
     private long fetchedBytes;
@@ -32,10 +34,13 @@ final class HandoverCache {
     }
 
     /** Returns the future that the state of this move completes. */
-    synchronized CompletableFuture<byte[]> state(String move) {
-        return entries.computeIfAbsent(
-                        move, first -> new Entry(new CompletableFuture<>(), timers.after(lifetime, () -> remove(move))))
-                .state();
+    CompletableFuture<byte[]> state(String move) {
+        synchronized (lock) {
+            return entries.computeIfAbsent(
+                            move,
+                            first -> new Entry(new CompletableFuture<>(), timers.after(lifetime, () -> remove(move))))
+                    .state();
+        }
     }
 
     /** Answers a request. Unless it is {@code repeatable}, the state is forgotten afterwards. */
@@ -49,24 +54,28 @@ final class HandoverCache {
         });
     }
 
-    private synchronized void fetched(String move, int bytes) {
-        if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
-            fetchedBytes += bytes;
-        }
-        // The newest one always stays, because it is the one most likely to be asked for again.
-        while (fetchedBytes > maxFetchedBytes && fetchedOldestFirst.size() > 1) {
-            remove(fetchedOldestFirst.keySet().iterator().next());
+    private void fetched(String move, int bytes) {
+        synchronized (lock) {
+            if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
+                fetchedBytes += bytes;
+            }
+            // The newest one always stays, because it is the one most likely to be asked for again.
+            while (fetchedBytes > maxFetchedBytes && fetchedOldestFirst.size() > 1) {
+                remove(fetchedOldestFirst.keySet().iterator().next());
+            }
         }
     }
 
-    private synchronized void remove(String move) {
-        Entry entry = entries.remove(move);
-        if (entry != null) {
-            entry.expiry().cancel();
-        }
-        Integer bytes = fetchedOldestFirst.remove(move);
-        if (bytes != null) {
-            fetchedBytes -= bytes;
+    private void remove(String move) {
+        synchronized (lock) {
+            Entry entry = entries.remove(move);
+            if (entry != null) {
+                entry.expiry().cancel();
+            }
+            Integer bytes = fetchedOldestFirst.remove(move);
+            if (bytes != null) {
+                fetchedBytes -= bytes;
+            }
         }
     }
 }

@@ -101,7 +101,8 @@ final class ReplicaTable {
     }
 
     void removeIf(BiPredicate<String, SessionCopy> condition) {
-        for (Entry entry : List.copyOf(entries.values())) { if (condition.test(entry.session, entry.replica) && entries.remove(entry.session, entry)) {
+        for (Entry entry : List.copyOf(entries.values())) {
+            if (condition.test(entry.session, entry.replica) && entries.remove(entry.session, entry)) {
                 release(entry);
             }
         }

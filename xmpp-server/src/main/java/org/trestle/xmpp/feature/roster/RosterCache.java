@@ -16,7 +16,9 @@ final class RosterCache {
     private final long maxBytes;
     private final Map<BareJid, Rosters.Held> rosters = new ConcurrentHashMap<>();
 
-    // Guarded by this.
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
     private final Map<BareJid, Long> sizesOldestFirst = new LinkedHashMap<>();
     private long bytes;
 
@@ -28,22 +30,26 @@ final class RosterCache {
         return rosters.get(account);
     }
 
-    synchronized void put(BareJid account, Rosters.Held roster, int rowBytes) {
-        remove(account);
-        long size = ENTRY_BYTES + (long) rowBytes * PARSED_FACTOR;
-        while (bytes + size > maxBytes && !sizesOldestFirst.isEmpty()) {
-            remove(sizesOldestFirst.keySet().iterator().next());
+    void put(BareJid account, Rosters.Held roster, int rowBytes) {
+        synchronized (lock) {
+            remove(account);
+            long size = ENTRY_BYTES + (long) rowBytes * PARSED_FACTOR;
+            while (bytes + size > maxBytes && !sizesOldestFirst.isEmpty()) {
+                remove(sizesOldestFirst.keySet().iterator().next());
+            }
+            rosters.put(account, roster);
+            sizesOldestFirst.put(account, size);
+            bytes += size;
         }
-        rosters.put(account, roster);
-        sizesOldestFirst.put(account, size);
-        bytes += size;
     }
 
-    synchronized void remove(BareJid account) {
-        Long size = sizesOldestFirst.remove(account);
-        if (size != null) {
-            rosters.remove(account);
-            bytes -= size;
+    void remove(BareJid account) {
+        synchronized (lock) {
+            Long size = sizesOldestFirst.remove(account);
+            if (size != null) {
+                rosters.remove(account);
+                bytes -= size;
+            }
         }
     }
 }
