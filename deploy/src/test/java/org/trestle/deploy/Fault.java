@@ -6,13 +6,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.trestle.deploy.history.Event.What;
+import org.trestle.deploy.history.HistoryFile;
 
-/** What can happen to one node of three while a history is written: it begins, and it ends. */
+/** A failure or a maintenance operation that hits a cluster of three nodes while a history is recorded. */
 enum Fault {
     KILL("is killed (`kill -9`), and started again", false) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
-            scene.cluster.node(node).kill();
+            scene.kill(node);
         }
 
         @Override
@@ -134,22 +138,135 @@ enum Fault {
             Files.delete(node.directory().resolve("fill"));
             node.start();
         }
+    },
+    DRAIN("is drained (`node drain --wait`) and put back into service", false) {
+        @Override
+        void begin(Scene scene, int node) {
+            Talk.drain(scene.cluster.node(node));
+        }
+
+        @Override
+        void end(Scene scene, int node) {
+            scene.cluster.node(node).type("node", "undrain");
+        }
+    },
+    RESTART("is stopped with `SIGTERM`, without a drain, and started again", false) {
+        @Override
+        void begin(Scene scene, int node) throws InterruptedException {
+            scene.cluster.node(node).stop();
+        }
+
+        @Override
+        void end(Scene scene, int node) throws IOException {
+            scene.cluster.node(node).start();
+        }
+    },
+    ROLLING("is drained, stopped and started, and then each of the others", false) {
+        @Override
+        void begin(Scene scene, int first) throws IOException, InterruptedException {
+            for (int i = 0; i < 3; i++) {
+                NodeProcess node = scene.cluster.node((first + i) % 3 + 1);
+                Talk.drain(node);
+                node.stop();
+                node.start();
+                scene.cluster.awaitWhole();
+            }
+        }
+
+        @Override
+        void end(Scene scene, int node) {}
+    },
+    ROLLBACK("takes a backup; one user leaves the room and another joins; it rolls back to the backup", false) {
+        @Override
+        void begin(Scene scene, int node) throws IOException, InterruptedException {
+            scene.rollback.run(scene.cluster.node(node));
+        }
+
+        @Override
+        void end(Scene scene, int node) {
+            scene.rollback.finish();
+        }
+    },
+    DOUBLE_KILL("is killed, and another one second later; both are started again", false) {
+        @Override
+        void begin(Scene scene, int node) throws IOException, InterruptedException {
+            scene.kill(node);
+            pause(1_000);
+            scene.kill(scene.another(node));
+            pause(2_000);
+        }
+
+        @Override
+        void end(Scene scene, int node) throws IOException {
+            for (NodeProcess each : scene.cluster.nodes()) {
+                if (!each.alive()) {
+                    each.start();
+                }
+            }
+        }
+    },
+    KILL_PAUSE("is killed; within a second another is paused for 4 s, so that the quorum is lost", false) {
+        @Override
+        void begin(Scene scene, int node) throws IOException, InterruptedException {
+            scene.kill(node);
+            pause(scene.random.nextInt(1_000));
+            scene.freeze(4_000, scene.another(node));
+        }
+
+        @Override
+        void end(Scene scene, int node) throws IOException {
+            scene.cluster.node(node).start();
+        }
+    },
+    NO_QUORUM("loses its quorum for longer than the commit timeout: the other two are paused for 6.5 s", false) {
+        @Override
+        void begin(Scene scene, int node) throws IOException, InterruptedException {
+            scene.freeze(6_500, node % 3 + 1, (node + 1) % 3 + 1);
+        }
+
+        @Override
+        void end(Scene scene, int node) {}
     };
 
     /** How long packets wait for a slow line. */
-    static final int LAG_MILLIS = 800;
+    private static final int LAG_MILLIS = 800;
 
     /**
      * Where it happens.
      *
      * @param time that of node {@link #CLOCK}
      */
-    record Scene(TestCluster cluster, Namespaces network, Random random, FakeTime time) {
+    record Scene(
+            TestCluster cluster,
+            Namespaces network,
+            Random random,
+            FakeTime time,
+            HistoryFile history,
+            Rollback rollback) {
         /** The node that has a clock of its own. */
         static final int CLOCK = 3;
 
         /** The node that has a small disk of its own. */
         static final int DISK = 2;
+
+        private int another(int node) {
+            return (node + random.nextInt(2)) % 3 + 1;
+        }
+
+        private void kill(int node) throws InterruptedException {
+            history.write("director", cluster.node(node).name(), What.FAILS);
+            cluster.node(node).kill();
+        }
+
+        private void freeze(int millis, int... nodes) throws IOException, InterruptedException {
+            for (int node : nodes) {
+                cluster.node(node).freeze();
+            }
+            pause(millis);
+            for (int node : nodes) {
+                cluster.node(node).thaw();
+            }
+        }
 
         private String others(int node) {
             return "{ " + network.address(node % 3 + 1) + ", " + network.address((node + 1) % 3 + 1) + " }";
@@ -192,6 +309,14 @@ enum Fault {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Lets a fault last. Waiting for a condition is done with {@link Await}. */
+    static void pause(int millis) {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.trestle.deploy.Fault.pause;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -11,13 +12,15 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -26,18 +29,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.deploy.bridge.PeopleTraffic;
 import org.trestle.deploy.bridge.Rover;
+import org.trestle.deploy.bridge.Visitor;
 import org.trestle.deploy.bridge.Writes;
 import org.trestle.deploy.history.Event.What;
 import org.trestle.deploy.history.HistoryFile;
 import org.trestle.deploy.history.Verdict;
 
 /**
- * People write to each other and in a room while one node after the other fails in one way or another; all that they do and hear is a history,
- * which is then checked. {@code deploy/histories} runs it for as long as one likes.
+ * Records what users send and receive during failures and maintenance, and checks that history against the delivery guarantee. A broken
+ * rule always fails the test. {@code deploy/histories} runs it with more cycles.
  */
 final class HistoriesIT {
-    private static final int CYCLES = Integer.getInteger("trestle.cycles", 2);
-    private static final String FAULTS = System.getProperty("trestle.faults", "kill,cut");
+    private static final String FAULTS =
+            System.getProperty("trestle.faults", "cut,drain,rollback,no-quorum,double-kill,kill-pause,rolling");
+    private static final int CYCLES = Integer.getInteger("trestle.cycles", faults().size());
     /** Violations of each rule. */
     private static final int SHOWN = 3;
 
@@ -47,7 +52,10 @@ final class HistoriesIT {
     private static final String DEFAULTS = "trestle.cluster { election = " + 3 * LEASE_MILLIS / 20 + " ms, lease = "
             + LEASE_MILLIS + " ms, submit = " + 5 * LEASE_MILLIS / 2 + " ms }";
 
-    private static final Duration QUIET = Duration.ofSeconds(15);
+    private static final long PRESENCE_MILLIS = 300;
+    private static final String ROOM = "talk@conference." + TestCluster.DOMAIN;
+    private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
+    private static final Pattern LOST = Pattern.compile("node=(\\w+) is lost: (?!it has stopped)");
 
     private final Closing closing = new Closing();
     private final long seed = Long.getLong("trestle.seed", 1);
@@ -58,11 +66,6 @@ final class HistoriesIT {
     private PeopleTraffic people;
     private Rover rover;
     private Writes writes;
-
-    /** The node to which something happens. */
-    private volatile String victim = "";
-
-    private volatile boolean anotherFenced;
 
     @BeforeEach
     void form() throws Exception {
@@ -76,23 +79,33 @@ final class HistoriesIT {
         FakeTime time = closing.add(new FakeTime());
         TestCluster cluster =
                 closing.add(TestCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
-        scene = new Fault.Scene(cluster, network, random, time);
         Path disk = Files.createDirectories(cluster.node(Fault.Scene.DISK).directory());
         Shell.run("mount", "-t", "tmpfs", "-o", "size=300m,mode=700", "none", disk.toString());
         closing.add(() -> Shell.run("umount", "--lazy", disk.toString()));
         cluster.nodes().forEach(node -> node.with(DEFAULTS));
         cluster.form();
         history = closing.add(new HistoryFile(file));
-        cluster.nodes()
-                .forEach(node -> node.listen(line -> {
-                    if (line.contains(" fenced: ")) {
-                        if (!node.name().equals(victim)) {
-                            anotherFenced = true;
-                        }
-                        history.write("log", node.name(), What.FENCES, Long.toString(LEASE_MILLIS));
-                    }
-                }));
-        populate(cluster);
+        recordLogs(cluster);
+        scene = new Fault.Scene(cluster, network, random, time, history, populate(cluster));
+    }
+
+    /** Records fencing and lost nodes, including those that a slow machine causes. */
+    private void recordLogs(TestCluster cluster) {
+        Map<String, String> names = new HashMap<>();
+        for (NodeProcess node : cluster.nodes()) {
+            String status = node.type("xmpp", "cluster", "status", "--json");
+            names.put(SELF.matcher(status).results().findFirst().orElseThrow().group(1), node.name());
+        }
+        for (NodeProcess node : cluster.nodes()) {
+            node.listen(line -> {
+                Matcher lost = LOST.matcher(line);
+                if (lost.find()) {
+                    history.write("log", names.get(lost.group(1)), What.FAILS);
+                } else if (line.contains(" fenced: ")) {
+                    history.write("log", node.name(), What.FENCES, Long.toString(LEASE_MILLIS));
+                }
+            });
+        }
     }
 
     private static List<String> wrapper(List<String> network, int node, FakeTime time) {
@@ -101,7 +114,7 @@ final class HistoriesIT {
                 : network;
     }
 
-    private void populate(TestCluster cluster) {
+    private Rollback populate(TestCluster cluster) {
         Map<String, String> passwords = new LinkedHashMap<>();
         for (String name : List.of("alice", "bob", "carol")) {
             cluster.addUser(name, "password of " + name);
@@ -111,11 +124,20 @@ final class HistoriesIT {
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
                 .toList();
-        people = closing.add(
-                new PeopleTraffic(passwords, "talk@conference." + TestCluster.DOMAIN, clients, line -> {}, history));
+        people = closing.add(new PeopleTraffic(passwords, ROOM, clients, line -> {}, history));
         rover = closing.add(new Rover("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
         writes = new Writes(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
+        return new Rollback(
+                visitor(cluster, "dave", clients),
+                visitor(cluster, "erin", clients),
+                cluster.node(1).directory().getParent(),
+                history);
+    }
+
+    private Visitor visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
+        cluster.addUser(name, "password of " + name);
+        return closing.add(new Visitor(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
     }
 
     @AfterEach
@@ -126,55 +148,68 @@ final class HistoriesIT {
     @Test
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void everyRuleHolds() throws Exception {
+        AssertionError unfinished = null;
+        try {
+            record();
+        } catch (AssertionError timedOut) {
+            unfinished = timedOut; // The history up to this point may show the reason.
+        }
+        history.close();
+
+        Verdict verdict = Verdict.on(file);
+        String words = verdict.words(SHOWN);
+        System.out.println(verdict.table() + "\n" + words + "in " + file.toAbsolutePath());
+        if (unfinished != null) {
+            throw new AssertionError(unfinished.getMessage() + "\nThe unfinished history:\n" + words, unfinished);
+        }
+        String measured = System.getProperty("trestle.measured");
+        if (measured != null) {
+            Files.writeString(Path.of(measured), report(verdict));
+        }
+        assertTrue(verdict.holds(), words);
+    }
+
+    private void record() throws IOException, InterruptedException {
         people.connect();
+        scene.rollback().leaver().connect();
+        scene.rollback().joiner().connect();
         rover.move();
-        awaitPeople();
-        pause(500); // until all are in the room
+        Await.untilTrue(Await.SOON, () -> "all users are connected", people::isComplete);
+        people.changePresence(PRESENCE_MILLIS);
+        awaitClients();
         people.send(EVERY_MILLIS);
         writes.start();
         List<Fault> faults = faults();
         for (int cycle = 0; cycle < CYCLES; cycle++) {
             happen(faults.get(cycle % faults.size()));
         }
+        pause(500);
         people.stopSending();
         writes.stop();
-        settle();
+        awaitClients();
+        Await.untilTrue(Await.SOON, () -> "the last messages are delivered", people::isDelivered);
         writes.readAll();
-        people.close();
-        rover.close();
-        history.close();
-        Verdict verdict = Verdict.on(file);
-        String words = verdict.words(SHOWN);
-        System.out.println(verdict.table() + "\n" + words + "in " + file.toAbsolutePath());
-        String measured = System.getProperty("trestle.measured");
-        if (measured != null) {
-            Files.writeString(Path.of(measured), report(verdict));
-        }
-        if (!verdict.holds(0) && anotherFenced && System.getProperty("trestle.cycles") == null) {
-            abort(
-                    "SKIPPED: this machine was too slow for the lease, so a second node failed; the rules are for one at a time");
-        }
-        assertTrue(verdict.holds(0), words);
     }
 
     private String report(Verdict verdict) {
         return """
                 # Histories
 
-                `deploy/histories --cycles %d --seed %d --faults %s`, %s, Java %s, %d processors: three nodes with a heap of 192 MiB and the timing
-                that they have by default, each on a network of its own. Again and again something happens to one of them, while three people write
-                to each other and in a room every %d ms and resume their sessions with other nodes, a fourth logs in at one node after the other while his
-                last client is still there, and an operator changes what all nodes share. What they do and hear is a history, which a checker
-                reads afterwards.
+                `deploy/histories --cycles %d --seed %d --faults %s`, %s, Java %s, %d processors.
+
+                Three nodes run with a heap of 192 MiB and the default timing, each in its own network namespace. One fault follows another.
+                Meanwhile three users send messages to each other and to a room every %d ms and resume their sessions on other nodes, a fourth
+                logs in again while its previous client is still connected, two more join and leave the room, and an operator changes settings.
+                A checker then compares the recorded history with the [delivery guarantee](../xmpp.md#delivery-guarantee).
 
                 %s
-                Who loses his session and logs in anew gets again what he had not confirmed (XEP-0198): %,d messages.
-
-                *Waited* is the longest time in which one of the people heard nothing from any node. *Whole* is when all three nodes served again, after
-                what had happened was over; a killed node starts anew.
+                %s
+                *Longest silence* is the longest time for which a user received nothing. *Recovery* lasts from the end of the fault until all
+                nodes serve and all clients have a new acknowledgement; it includes starting a killed node. A message is counted under the fault
+                during or after which it was sent. A room message is delivered once per occupant, so deliveries exceed the messages sent.
 
                 %s
-                | | |
+                | fault | a node … |
                 |---|---|
                 %s""".formatted(
                         CYCLES,
@@ -185,11 +220,11 @@ final class HistoriesIT {
                         Runtime.getRuntime().availableProcessors(),
                         EVERY_MILLIS,
                         verdict.ruleTable(),
-                        verdict.excused(),
+                        verdict.exceptionTable(),
                         verdict.table(),
                         faults().stream()
                                 .distinct()
-                                .map(fault -> "| " + fault + " | a node " + fault.words() + " |\n")
+                                .map(fault -> "| " + fault + " | " + fault.words() + " |\n")
                                 .collect(Collectors.joining()));
     }
 
@@ -197,7 +232,7 @@ final class HistoriesIT {
         List<Fault> chosen = new ArrayList<>(List.of(Fault.values()));
         if (!FAULTS.equals("all")) {
             chosen = Stream.of(FAULTS.split(",", -1))
-                    .map(word -> Fault.valueOf(word.toUpperCase(Locale.ROOT)))
+                    .map(word -> Fault.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_')))
                     .collect(Collectors.toList());
         }
         if (!FakeTime.isInstalled() && chosen.remove(Fault.CLOCK)) {
@@ -211,49 +246,35 @@ final class HistoriesIT {
         String name = scene.cluster().node(node).name();
         people.goHome();
         pause(500 + random.nextInt(1000));
-        awaitPeople();
-        victim = name;
-        fault.begin(scene, node);
+        awaitClients();
         List<String> words = new ArrayList<>(List.of(fault.toString()));
         if (fault.isAlone()) {
+            fault.begin(scene, node); // The lease is counted from a moment at which the node is certainly cut off.
             words.add(Long.toString(fault.silentAfter(LEASE_MILLIS)));
         }
         history.write("director", name, What.BEGINS, words.toArray(String[]::new));
-        if (fault == Fault.DELAY) {
-            history.write("director", name, What.LAGS, Integer.toString(Fault.LAG_MILLIS));
+        if (!fault.isAlone()) {
+            fault.begin(scene, node);
         }
         pause(random.nextInt((int) LEASE_MILLIS));
         rover.move();
         pause((int) LEASE_MILLIS / 2 + random.nextInt((int) LEASE_MILLIS));
         history.write("director", name, What.ENDS, fault.toString());
         fault.end(scene, node);
-        if (fault == Fault.DELAY) {
-            history.write("director", name, What.LAGS, "0");
-        }
         scene.cluster().awaitWhole();
-        awaitPeople();
+        awaitClients();
         history.write("director", name, What.WHOLE);
         System.out.println("histories: " + name + " " + fault.words());
     }
 
-    private void awaitPeople() {
-        Await.untilTrue(Await.SOON, () -> "all people are connected", people::isComplete);
-    }
-
-    /** Waits until all that was said has arrived, or can no longer be under way. */
-    private void settle() {
-        long end = System.nanoTime() + QUIET.toNanos();
+    /** Waits until every client is connected and has a new acknowledgement, which shows that its session is replicated. */
+    private void awaitClients() {
+        long now = System.nanoTime();
         Await.untilTrue(
                 Await.SOON,
-                () -> "messages have arrived",
-                () -> System.nanoTime() > end
-                        || people.exchanges().stream().allMatch(exchange -> exchange.lost() == 0));
-    }
-
-    private static void pause(int millis) {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
-        }
+                () -> "all clients are connected and acknowledged",
+                () -> people.isAcknowledgedSince(now)
+                        && scene.rollback().leaver().isAcknowledgedSince(now)
+                        && scene.rollback().joiner().isAcknowledgedSince(now));
     }
 }

@@ -67,7 +67,7 @@ final class Talk implements AutoCloseable {
     }
 
     /** While the one before still counts as being emptied it is refused: who reads why types it again. */
-    private static void drain(NodeProcess node) {
+    static void drain(NodeProcess node) {
         Await.until(Await.SOON, () -> node.name() + " is emptied", () -> {
             AdminSocket.Answer answer = node.ask("node", "drain", "--wait", "90");
             boolean early =

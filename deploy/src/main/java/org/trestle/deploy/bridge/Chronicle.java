@@ -41,7 +41,7 @@ final class Chronicle implements Person.Listener {
 
     @Override
     public void connected(Person person, InetSocketAddress node, boolean resumed) {
-        write(person, name(node), resumed ? What.RESUMES : What.BINDS);
+        write(person, name(node), resumed ? What.RESUMES : What.BINDS, history.micros(person.connectingSince()));
         next.connected(person, node, resumed);
     }
 
@@ -89,6 +89,9 @@ final class Chronicle implements Person.Listener {
 
     @Override
     public void left(Person person, String from) {
+        if (from.contains("@conference.")) {
+            write(person, What.SEES_LEAVE, name(from), from.substring(from.indexOf('/') + 1));
+        }
         next.left(person, from);
     }
 
@@ -99,8 +102,8 @@ final class Chronicle implements Person.Listener {
     }
 
     @Override
-    public void answered(Person person) {
-        write(person, What.ANSWERED);
-        next.answered(person);
+    public void answered(Person person, long askedNanos) {
+        write(person, What.ANSWERED, history.micros(askedNanos));
+        next.answered(person, askedNanos);
     }
 }

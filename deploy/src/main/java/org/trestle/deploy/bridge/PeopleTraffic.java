@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -38,6 +39,10 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
     private final Consumer<String> journal;
     private final AtomicInteger anew = new AtomicInteger();
     private final AtomicInteger left = new AtomicInteger();
+
+    /** By sender and receiver: the ID of the last message, until it is delivered or returned. */
+    private final Map<String, String> inFlight = new ConcurrentHashMap<>();
+
     private @Nullable ScheduledFuture<?> sending;
 
     /**
@@ -133,6 +138,38 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
         sending = timer.scheduleAtFixedRate(this::sendAll, 0, millis, TimeUnit.MILLISECONDS);
     }
 
+    /** Each user changes its presence in the room every {@code millis}. Messages behind a presence wait for its commit. */
+    public void changePresence(long millis) {
+        timer.scheduleAtFixedRate(
+                () -> people.values().forEach(person -> person.presence(room, Long.toString(System.nanoTime()))),
+                millis,
+                millis,
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** Whether every user is connected and has an acknowledgement for a stanza that it sent after {@code nanos}. */
+    public boolean isAcknowledgedSince(long nanos) {
+        return people.values().stream().allMatch(person -> person.isAcknowledgedSince(nanos));
+    }
+
+    /** Whether the last message of each sender has reached each of its receivers, or was returned. */
+    public boolean isDelivered() {
+        return inFlight.isEmpty();
+    }
+
+    @Override
+    public void said(Person person, String to, String id) {
+        paths(person, to).forEach(path -> inFlight.put(path, id));
+    }
+
+    private List<String> paths(Person sender, String to) {
+        return to.equals(room)
+                ? people.values().stream()
+                        .map(each -> room + "/" + sender.name() + " " + each.jid())
+                        .toList()
+                : List.of(sender.jid() + " " + to);
+    }
+
     public void stopSending() {
         if (sending != null) {
             sending.cancel(false);
@@ -193,6 +230,7 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
 
     @Override
     public void message(Person person, Received message) {
+        inFlight.remove(message.attribute("from") + " " + person.jid(), String.valueOf(message.attribute("id")));
         Exchange exchange = exchanges.get(message.attribute("from") + " " + person.jid());
         if (exchange != null) {
             exchange.delivered(message.body());
@@ -201,6 +239,7 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
 
     @Override
     public void returned(Person person, String to, String id) {
+        paths(person, to).forEach(path -> inFlight.remove(path, id));
         Exchange exchange = exchanges.get(person.jid() + " " + to);
         if (exchange != null) {
             exchange.returned(id);

@@ -33,6 +33,7 @@ final class Person {
     /** After so many stanzas it asks what the server has. */
     private static final int ASK = 5;
 
+    private static final String PING = "ping";
     private static final String MANAGEMENT = "urn:xmpp:sm:3";
 
     /** What a person tells; called on its own thread, or on that which lets it say something. */
@@ -58,12 +59,16 @@ final class Person {
         /** Tells the server that it has all that came so far. */
         default void confirms(Person person) {}
 
-        /** The server has answered a ping. */
-        default void answered(Person person) {}
+        /** The server has answered a ping that was created at {@code askedNanos}. */
+        default void answered(Person person, long askedNanos) {}
     }
 
     /** A stanza that the server may not have; {@code to} and {@code id} are those of a message. */
-    private record Said(String stanza, @Nullable String to, String id) {}
+    private record Said(String stanza, @Nullable String to, String id, long nanos) {
+        Said(String stanza, @Nullable String to, String id) {
+            this(stanza, to, id, System.nanoTime());
+        }
+    }
 
     private final String account;
     private final String password;
@@ -84,6 +89,8 @@ final class Person {
     private volatile @Nullable Socket socket;
     private volatile @Nullable InetSocketAddress node;
     private volatile boolean closed;
+    private volatile long connectingSince;
+    private volatile long acknowledgedThrough = System.nanoTime();
     private final AtomicInteger next = new AtomicInteger();
 
     /** {@code room}: its address, or null for none; the person's own name is its name there. */
@@ -157,6 +164,7 @@ final class Person {
     private void live() {
         InetSocketAddress target = nodes.get(next.getAndIncrement() % nodes.size());
         String why = "closed by the node";
+        connectingSince = System.nanoTime();
         try {
             run(target);
         } catch (IOException | XMLStreamException | NoSuchElementException failure) {
@@ -324,16 +332,17 @@ final class Person {
     private void stanza(Received stanza) {
         String from = String.valueOf(stanza.attribute("from"));
         String type = stanza.attribute("type");
+        String id = String.valueOf(stanza.attribute("id"));
         if (stanza.name().equals("message") && "error".equals(type)) {
-            listener.returned(this, from, String.valueOf(stanza.attribute("id")));
+            listener.returned(this, from, id);
         } else if (stanza.name().equals("message")) {
             listener.message(this, stanza);
         } else if (stanza.name().equals("presence") && "unavailable".equals(type)) {
             listener.left(this, from);
         } else if (stanza.name().equals("iq") && "get".equals(type)) {
-            say("<iq type='result' id='" + stanza.attribute("id") + "' to='" + from + "'/>");
-        } else if (stanza.name().equals("iq")) {
-            listener.answered(this);
+            say("<iq type='result' id='" + id + "' to='" + from + "'/>");
+        } else if (stanza.name().equals("iq") && id.startsWith(PING)) {
+            listener.answered(this, Long.parseLong(id.substring(PING.length())));
         }
     }
 
@@ -341,6 +350,7 @@ final class Person {
     private void acknowledged(int count) {
         for (; acknowledged < count && !unacknowledged.isEmpty(); acknowledged++) {
             Said taken = unacknowledged.remove();
+            acknowledgedThrough = taken.nanos();
             if (taken.to() != null) {
                 listener.acknowledged(this, taken.to(), taken.id());
             }
@@ -360,8 +370,28 @@ final class Person {
     /** Asks the server for an answer; on a connection that is silent for long the node has died. */
     void ping() {
         if (node != null) {
-            say("<iq type='get' id='ping' to='" + domain() + "'><ping xmlns='urn:xmpp:ping'/></iq>");
+            say("<iq type='get' id='" + PING + System.nanoTime() + "' to='" + domain()
+                    + "'><ping xmlns='urn:xmpp:ping'/></iq>");
         }
+    }
+
+    /** Joins a room, or changes the presence there. */
+    void presence(String inRoom, String status) {
+        say("<presence to='" + inRoom + "/" + name() + "'><status>" + status + "</status></presence>");
+    }
+
+    void leave(String inRoom) {
+        say("<presence type='unavailable' to='" + inRoom + "/" + name() + "'/>");
+    }
+
+    /** When the current connection attempt began, by {@link System#nanoTime}. */
+    long connectingSince() {
+        return connectingSince;
+    }
+
+    /** Whether the client is connected and the server has acknowledged a stanza that was created after {@code nanos}. */
+    boolean isAcknowledgedSince(long nanos) {
+        return node != null && acknowledgedThrough - nanos > 0;
     }
 
     private void say(String stanza) {

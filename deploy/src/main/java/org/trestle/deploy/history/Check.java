@@ -17,7 +17,7 @@ final class Check {
         try {
             Verdict verdict = Verdict.on(Path.of(arguments[0]));
             System.out.print(verdict.words(SHOWN));
-            System.exit(verdict.holds(0) ? 0 : 1);
+            System.exit(verdict.holds() ? 0 : 1);
         } catch (IllegalArgumentException noHistory) {
             System.err.println(arguments[0] + " is no history: " + noHistory.getMessage());
             System.exit(2);

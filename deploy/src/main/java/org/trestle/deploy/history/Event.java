@@ -17,9 +17,9 @@ public record Event(long line, long micros, String who, String node, What what, 
 
     /** What can be in a history, and the words that follow. */
     public enum What {
-        /** A client has a new session. */
+        /** A client has a new session: the time at which it asked for it, in microseconds. */
         BINDS,
-        /** A client goes on with the session that it had. */
+        /** A client has resumed its session: the time at which it asked for that. */
         RESUMES,
         /** A connection has ended: why. */
         LOSES,
@@ -39,7 +39,13 @@ public record Event(long line, long micros, String who, String node, What what, 
         HEARS,
         /** As {@link #HEARS}, of what was said before he came. */
         READS_UP,
-        /** The server has answered a question. */
+        /** A client asks to join a room: the room. */
+        JOINS,
+        /** A client asks to leave a room: the room. */
+        LEAVES,
+        /** A client is told that an occupant, possibly itself, has left: room, occupant. */
+        SEES_LEAVE,
+        /** The server has answered a ping: the time at which it was sent. */
         ANSWERED,
         /** An operator adds a value: its number. */
         WRITES,
@@ -47,12 +53,18 @@ public record Event(long line, long micros, String who, String node, What what, 
         WROTE,
         /** Numbers of all values that the node knows, as ranges, and says that it is up to date. */
         READS,
+        /** The operator starts to take a backup. */
+        BACKS_UP,
+        /** The operator starts a rollback to the last backup. */
+        ROLLS_BACK,
+        /** The rollback is complete. */
+        ROLLED_BACK,
+        /** The node's process was killed, or the leader has declared the node lost although it did not stop gracefully. */
+        FAILS,
         /** Something is done to the node: what. */
         BEGINS,
         /** It is over: what. */
         ENDS,
-        /** What the node says arrives up to so many milliseconds later from now on. */
-        LAGS,
         /** The node says that it has heard no majority for its lease: how long that is, in milliseconds. */
         FENCES,
         /** All nodes serve, and know each other. */
@@ -77,6 +89,11 @@ public record Event(long line, long micros, String who, String node, What what, 
     /** A word of the line that says what it happened to. */
     public String word(int index) {
         return words.get(index);
+    }
+
+    /** The time of the request that this event answers, for {@code binds}, {@code resumes} and {@code answered}. */
+    long askedMicros() {
+        return words.isEmpty() ? micros : Long.parseLong(word(0));
     }
 
     /** Reads one line; an {@link IllegalArgumentException} says what is wrong with it. */

@@ -44,6 +44,11 @@ public final class HistoryFile implements AutoCloseable {
         }
     }
 
+    /** Converts a value of {@link System#nanoTime} to the clock of this history. */
+    public String micros(long nanos) {
+        return Long.toString((nanos - begun) / 1000);
+    }
+
     public void write(String who, String node, What what, String... words) {
         writing.lock();
         try {

@@ -5,17 +5,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A node that hears no majority answers nobody when its lease is over; how long that is, in milliseconds, stands behind what happens to it. */
+/**
+ * A node without a quorum does not answer a request, or deliver a message, that was sent after its lease expired. The lease, in
+ * milliseconds, is the second word of the line that begins the fault. Times of sending are compared, so late delivery breaks nothing.
+ */
 final class MinorityIsSilent extends Rule {
+    private record Late(Event cut, long sentMicros, Event answer) {}
 
-    private record Late(Event cut, Event answer) {}
-
-    private final Map<String, Event> alone = new HashMap<>();
+    private final Map<String, Event> isolated = new HashMap<>();
+    private final Map<Letter, Long> sent = new HashMap<>();
     private final List<Late> late = new ArrayList<>();
     private final Stalls stalls = new Stalls();
 
     MinorityIsSilent() {
-        super("who hears no majority answers nobody after his lease");
+        super("a node without a quorum serves no client after its lease");
     }
 
     private static long limit(Event cut) {
@@ -27,27 +30,34 @@ final class MinorityIsSilent extends Rule {
         stalls.take(event);
         switch (event.what()) {
             case BEGINS -> {
+                sent.clear(); // Earlier messages were sent within the lease.
                 if (event.words().size() > 1) {
-                    alone.put(event.node(), event);
+                    isolated.put(event.node(), event);
                 }
             }
-            case ENDS -> alone.remove(event.node());
-            default -> {
-                Event cut = alone.get(event.node());
-                if (cut != null && isAnswer(event.what()) && event.micros() > limit(cut)) {
-                    late.add(new Late(cut, event));
-                }
-            }
+            case ENDS -> isolated.remove(event.node());
+            case SENDS -> sent.put(Letter.of(event), event.micros());
+            case BINDS, RESUMES, ANSWERED -> check(event, event.askedMicros());
+            case ACKED, GETS, GETS_LATE, HEARS -> check(event, sent.getOrDefault(Letter.of(event), 0L));
+            default -> {}
+        }
+    }
+
+    private void check(Event answer, long sentMicros) {
+        Event cut = isolated.get(answer.node());
+        if (cut != null && sentMicros > limit(cut)) {
+            late.add(new Late(cut, sentMicros, answer));
         }
     }
 
     @Override
     void end() {
         for (Late each : late) {
-            if (stalls.isAfter(each.answer.micros(), limit(each.cut))) {
+            // On a paused machine the node may also have read its last heartbeat late.
+            if (stalls.isAfter(each.sentMicros, limit(each.cut))) {
                 broken(
-                        each.answer.node() + " answered " + each.answer.who() + " "
-                                + (each.answer.micros() - each.cut.micros()) / 1000 + " ms after it was cut off",
+                        each.answer.node() + " served " + each.answer.who() + " a stanza that was sent "
+                                + (each.sentMicros - each.cut.micros()) / 1000 + " ms after the node was cut off",
                         each.cut,
                         each.answer);
             }

@@ -5,13 +5,19 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** A message that the server has acknowledged arrives, or comes back. */
+/**
+ * A message that the server has acknowledged is delivered or returned with an error. The only exception is a direct message to a session
+ * that was affected by {@linkplain DoubleFailures a double failure}.
+ */
 final class NothingLost extends Rule {
+    private final DoubleFailures failures;
     private final Map<Letter, Event> acknowledged = new LinkedHashMap<>();
     private final Set<Letter> arrived = new HashSet<>();
+    private int excused;
 
-    NothingLost() {
-        super("what was acknowledged arrives, or comes back to its sender");
+    NothingLost(DoubleFailures failures) {
+        super("an acknowledged message is delivered or returned");
+        this.failures = failures;
     }
 
     @Override
@@ -32,6 +38,17 @@ final class NothingLost extends Rule {
 
     @Override
     void end() {
-        acknowledged.forEach((letter, event) -> broken(letter + " was acknowledged, and never arrived", event));
+        acknowledged.forEach((letter, event) -> {
+            if (failures.affects(event, letter.to())) {
+                excused++;
+            } else {
+                broken(letter + " was acknowledged, and never arrived", event);
+            }
+        });
+    }
+
+    /** The number of messages that were lost in a double failure. */
+    int excused() {
+        return excused;
     }
 }

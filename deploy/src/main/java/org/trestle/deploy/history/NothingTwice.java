@@ -17,7 +17,7 @@ final class NothingTwice extends Rule {
     private int excused;
 
     NothingTwice() {
-        super("nobody gets a message twice");
+        super("no message is delivered twice");
     }
 
     @Override

@@ -1,70 +1,85 @@
 package org.trestle.deploy.history;
 
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import org.trestle.deploy.history.Event.What;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A Jid has one owner. Clients that share one are called {@code NAME.1}, {@code NAME.2}; from the moment at which one has bound
- * it, no other is answered.
+ * Two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1}, {@code NAME.2} and so on.
+ *
+ * <p>The rule uses only cause and effect, so delays cannot break it. A session has begun when its client receives the result of the bind.
+ * It was still alive when its client sent a request that was answered. A replaced session may answer the requests that are already in
+ * its socket, so an answer counts only if a further request, sent after it, is answered too.
  */
 final class OneOwner extends Rule {
+    private static final int MAX_SESSIONS_PER_JID = 8;
 
-    /** What was under way when a line was fast again arrives within this. */
-    private static final long REST = 1_000_000;
+    private static final class Session {
+        private final Event bound;
+        private long aliveMicros;
+        private @Nullable Event unconfirmed;
+        private boolean reported;
 
-    /** @param limit when the answer may have arrived at the latest */
-    private record Late(Event bound, Event answer, long limit) {}
+        private Session(Event bound) {
+            this.bound = bound;
+            this.aliveMicros = bound.askedMicros();
+        }
 
-    private final Map<String, Event> lags = new HashMap<>();
-    private final Map<String, Event> owners = new HashMap<>();
-    private final List<Late> late = new ArrayList<>();
-    private final Stalls stalls = new Stalls();
-
-    OneOwner() {
-        super("a Jid is bound once");
+        private boolean overlaps(Session other) {
+            return aliveMicros > other.bound.micros() && other.aliveMicros > bound.micros();
+        }
     }
 
-    private static String jid(String who) {
-        int dot = who.indexOf('.');
-        return dot < 0 ? who : who.substring(0, dot);
+    private final Map<String, Session> byClient = new HashMap<>();
+    private final Map<String, Deque<Session>> byJid = new HashMap<>();
+
+    OneOwner() {
+        super("a full JID has one session at a time");
+    }
+
+    private Deque<Session> rivals(Event event) {
+        return byJid.computeIfAbsent(event.who().replaceFirst("\\..*", ""), jid -> new ArrayDeque<>());
     }
 
     @Override
     void take(Event event) {
-        stalls.take(event);
-        if (event.what() == What.LAGS) {
-            lags.put(event.node(), event);
-        } else if (event.what() == What.BINDS) {
-            owners.put(jid(event.who()), event);
-        } else if (isAnswer(event.what())) {
-            Event owner = owners.get(jid(event.who()));
-            if (owner != null && !owner.who().equals(event.who())) {
-                late.add(new Late(owner, event, owner.micros() + lag(event)));
+        switch (event.what()) {
+            case BINDS -> {
+                Session session = new Session(event);
+                byClient.put(event.who(), session);
+                Deque<Session> rivals = rivals(event);
+                rivals.add(session);
+                if (rivals.size() > MAX_SESSIONS_PER_JID) {
+                    rivals.remove();
+                }
             }
+            case ANSWERED, RESUMES -> answered(event);
+            default -> {}
         }
     }
 
-    private long lag(Event answer) {
-        Event line = lags.get(answer.node());
-        if (line == null) {
-            return 0;
+    private void answered(Event answer) {
+        Session session = byClient.get(answer.who());
+        Event before = session == null ? null : session.unconfirmed;
+        if (session == null || (before != null && answer.askedMicros() < before.micros())) {
+            return;
         }
-        long lag = 1000 * Long.parseLong(line.word(0));
-        return lag > 0 || answer.micros() - line.micros() > REST ? lag : REST;
-    }
-
-    @Override
-    void end() {
-        for (Late each : late) {
-            if (stalls.isAfter(each.answer.micros(), each.limit)) {
+        session.unconfirmed = answer;
+        if (before == null || session.reported) {
+            return;
+        }
+        session.aliveMicros = Math.max(session.aliveMicros, before.askedMicros());
+        for (Session other : rivals(answer)) {
+            if (other != session && !other.reported && session.overlaps(other)) {
+                session.reported = true;
                 broken(
-                        each.answer.who() + " was answered by " + each.answer.node() + " when " + each.bound.who()
-                                + " had bound the Jid with " + each.bound.node(),
-                        each.bound,
-                        each.answer);
+                        answer.who() + " and " + other.bound.who() + " had the JID at the same time",
+                        session.bound,
+                        other.bound,
+                        before,
+                        answer);
             }
         }
     }

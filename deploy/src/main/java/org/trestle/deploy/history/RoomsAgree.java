@@ -17,6 +17,9 @@ final class RoomsAgree extends Rule {
         private final Event first;
         private Event last;
 
+        /** The last place that had been delivered when the client asked to leave; 0 while it stays. */
+        private long owedThrough;
+
         private Presence(Event first) {
             this.who = first.who();
             this.first = first;
@@ -32,7 +35,7 @@ final class RoomsAgree extends Rule {
     private final Map<Seat, Presence> present = new LinkedHashMap<>();
 
     RoomsAgree() {
-        super("all in a room hear the same, in one order, without gaps");
+        super("all occupants receive the same room messages, in one order and without gaps");
     }
 
     private static long place(Event event) {
@@ -51,9 +54,27 @@ final class RoomsAgree extends Rule {
                     return left;
                 });
             }
+            case LEAVES -> {
+                // The client must still receive everything that anybody has received by now.
+                Presence presence = present.get(new Seat(event.who(), event.word(0)));
+                if (presence != null) {
+                    presence.owedThrough = lastPlace(event.word(0));
+                }
+            }
+            case JOINS -> {
+                Presence presence = present.remove(new Seat(event.who(), event.word(0)));
+                if (presence != null) {
+                    gaps(event.word(0), presence, false);
+                }
+            }
             case HEARS -> hear(event);
             default -> {}
         }
+    }
+
+    private long lastPlace(String room) {
+        TreeMap<Long, Event> all = said.get(room);
+        return all == null ? 0 : all.lastKey();
     }
 
     private void hear(Event event) {
@@ -78,7 +99,9 @@ final class RoomsAgree extends Rule {
     /** {@code toTheEnd}: he is still there when everything was said. */
     private void gaps(String room, Presence presence, boolean toTheEnd) {
         TreeMap<Long, Event> all = said.getOrDefault(room, new TreeMap<>());
-        long end = toTheEnd ? all.lastKey() : place(presence.last);
+        long end = toTheEnd && presence.owedThrough == 0
+                ? all.lastKey()
+                : Math.max(presence.owedThrough, place(presence.last));
         all.subMap(place(presence.first), true, end, true).forEach((place, event) -> {
             if (!presence.places.contains(place)) {
                 broken(

@@ -2,10 +2,12 @@ package org.trestle.deploy.history;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.trestle.deploy.history.Event.What;
 
 /** How people fared while something happened to nodes. */
@@ -24,7 +26,12 @@ final class Tally {
     }
 
     private final Map<String, Kind> kinds = new LinkedHashMap<>();
-    private Kind current = new Kind();
+    /** A message is counted under the fault during which it was sent, whenever it is acknowledged or delivered. */
+    private final Map<Letter, Kind> sentDuring = new HashMap<>();
+
+    private final Kind beforeFaults = new Kind();
+    private final Set<String> loggedIn = new HashSet<>();
+    private Kind current = beforeFaults;
     /** When each person was answered last, and the longest time without an answer since something began. */
     private final Map<String, Long> answered = new HashMap<>();
 
@@ -49,14 +56,21 @@ final class Tally {
                     ended = 0;
                 }
             }
-            case SENDS -> current.sent++;
-            case ACKED -> current.acknowledged++;
-            case GETS, GETS_LATE, HEARS -> current.arrived++;
-            case RETURNED -> current.returned++;
-            case BINDS -> current.anew += isPerson(event) ? 1 : 0;
+            case SENDS -> {
+                sentDuring.put(Letter.of(event), current);
+                current.sent++;
+            }
+            case ACKED -> origin(event).acknowledged++;
+            case GETS, GETS_LATE, HEARS -> origin(event).arrived++;
+            case RETURNED -> origin(event).returned++;
+            case BINDS -> current.anew += isPerson(event) && !loggedIn.add(event.who()) ? 1 : 0;
             case RESUMES -> current.resumed++;
             default -> {}
         }
+    }
+
+    private Kind origin(Event event) {
+        return sentDuring.getOrDefault(Letter.of(event), beforeFaults);
     }
 
     /** One that nobody shares a Jid with. */
@@ -76,8 +90,8 @@ final class Tally {
     }
 
     String table() {
-        StringBuilder text = new StringBuilder("| what happens to a node | times | somebody waited, median | worst"
-                + " | all whole afterwards, median | worst | sent | acknowledged | arrived | came back | sessions resumed | new logins |\n"
+        StringBuilder text = new StringBuilder("| fault | times | longest silence, median | worst"
+                + " | recovery, median | worst | sent | acknowledged | delivered | returned | sessions resumed | new logins |\n"
                 + "|---|---|---|---|---|---|---|---|---|---|---|---|\n");
         kinds.forEach((name, kind) -> text.append(String.format(
                 Locale.ROOT,

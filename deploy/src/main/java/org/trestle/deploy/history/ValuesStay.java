@@ -3,26 +3,46 @@ package org.trestle.deploy.history;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * A value that was acknowledged, or that a node has shown once, is read from each node afterwards. One operator writes and reads, one
- * after the other.
+ * after the other. A rollback discards the values that were not known when the backup began.
  */
 final class ValuesStay extends Rule {
     private final NavigableMap<Long, Event> known = new TreeMap<>();
     private final Map<Long, Event> missed = new HashMap<>();
 
+    private Set<Long> backedUp = Set.of();
+    private long lastAttempt;
+
+    /** Values up to this number may have been discarded by a rollback, unless they are known already. */
+    private long uncertainThrough;
+
     ValuesStay() {
-        super("acknowledged values are read afterwards, everywhere");
+        super("an acknowledged setting is visible on every node");
     }
 
     @Override
     void take(Event event) {
         switch (event.what()) {
-            case WROTE -> known.put(Long.parseLong(event.word(0)), event);
+            case WRITES -> lastAttempt = Long.parseLong(event.word(0));
+            case WROTE -> learn(Long.parseLong(event.word(0)), event);
+            case BACKS_UP -> backedUp = Set.copyOf(known.keySet());
+            case ROLLS_BACK -> {
+                known.keySet().retainAll(backedUp);
+                uncertainThrough = Long.MAX_VALUE;
+            }
+            case ROLLED_BACK -> uncertainThrough = lastAttempt;
             case READS -> read(event);
             default -> {}
+        }
+    }
+
+    private void learn(long number, Event event) {
+        if (number > uncertainThrough) {
+            known.putIfAbsent(number, event);
         }
     }
 
@@ -33,6 +53,6 @@ final class ValuesStay extends Rule {
                 broken("value " + number + " is not on " + event.node(), origin, event);
             }
         });
-        ranges.forEach(number -> known.putIfAbsent(number, event));
+        ranges.forEach(number -> learn(number, event));
     }
 }

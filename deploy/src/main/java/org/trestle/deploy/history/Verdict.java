@@ -9,13 +9,18 @@ import java.util.Locale;
 
 /** Which rules a history keeps, and the lines that break one. */
 public final class Verdict {
+    private final DoubleFailures failures = new DoubleFailures();
+    private final NothingLost lost = new NothingLost(failures);
+    private final SessionsSurvive sessions = new SessionsSurvive(failures);
     private final NothingTwice twice = new NothingTwice();
     private final List<Rule> rules = List.of(
-            new NothingLost(),
+            lost,
             twice,
             new InOrder(),
             new OneOwner(),
+            sessions,
             new RoomsAgree(),
+            new OnlyOccupantsRead(),
             new MinorityIsSilent(),
             new ValuesStay());
     private final Tally tally = new Tally();
@@ -42,6 +47,7 @@ public final class Verdict {
 
     private void take(String text) {
         Event event = Event.parse(++lines, text);
+        failures.take(event);
         tally.take(event);
         rules.forEach(rule -> rule.take(event));
     }
@@ -51,18 +57,24 @@ public final class Verdict {
         return this;
     }
 
-    /** {@code repeated}: messages that may have come twice, with no reason that is known. */
-    public boolean holds(long repeated) {
-        return rules.stream().allMatch(rule -> rule.count() <= (rule == twice ? repeated : 0));
+    /** Whether no rule was broken. */
+    public boolean holds() {
+        return rules.stream().allMatch(rule -> rule.count() == 0);
     }
 
     List<Rule> rules() {
         return rules;
     }
 
-    /** Messages that came twice for a reason that is known. */
-    public int excused() {
-        return twice.excused();
+    /** How often each documented exception to the rules has occurred, as a table in Markdown. */
+    public String exceptionTable() {
+        return String.format(Locale.ROOT, """
+                | exception | occurred |
+                |---|---|
+                | a session ended because its node was one of two that failed | %,d |
+                | a direct message to a session on one of two failed nodes was lost | %,d |
+                | an unconfirmed message was delivered again after a new login (XEP-0198) | %,d |
+                """, sessions.excused(), lost.excused(), twice.excused());
     }
 
     /** What happened to nodes and how people fared, as a table in Markdown. */
@@ -91,7 +103,6 @@ public final class Verdict {
                                 text.append(String.format(Locale.ROOT, "        %8d  %s%n", line.line(), line)));
             });
         }
-        return text.append(lines + " lines; twice for a reason that is known: " + twice.excused() + "\n")
-                .toString();
+        return text + exceptionTable() + lines + " lines\n";
     }
 }

@@ -16,7 +16,7 @@ final class VerdictTest {
 
     private static void holds(String history) {
         Verdict verdict = on(history);
-        assertTrue(verdict.holds(0), () -> verdict.words(3));
+        assertTrue(verdict.holds(), () -> verdict.words(3));
     }
 
     /** Only this rule is broken, and these lines show it. */
@@ -97,6 +97,8 @@ final class VerdictTest {
         holds(before + again);
         breaks(NothingTwice.class, List.of(2L, 9L), before + answered + again);
         String ofTheNext = """
+                0.000003 director node2 fails
+                0.000003 director node3 fails
                 0.000003 bob node3 binds
                 0.000003 bob node3 confirms
                 """;
@@ -137,46 +139,121 @@ final class VerdictTest {
     }
 
     @Test
-    void aJidIsBoundOnce() {
-        holds("""
-                0.000001 rover.1 node1 binds
-                1.000000 rover.2 node2 binds
-                1.200000 rover.1 node1 answered
-                3.000000 rover.2 node2 answered""");
-        breaks(OneOwner.class, List.of(2L, 3L), """
-                0.000001 rover.1 node1 binds
-                1.000000 rover.2 node2 binds
-                1.300000 rover.1 node1 answered""");
-        breaks(OneOwner.class, List.of(2L, 3L), """
-                0.000001 rover.1 node1 binds
-                1.000000 rover.2 node2 binds
-                2.000000 rover.1 node1 resumes""");
-    }
-
-    @Test
-    void whatWaitsForASlowLineComesLater() {
-        String slow = """
-                0.000001 rover.1 node1 binds
-                0.500000 director node1 lags 800
-                1.000000 rover.2 node2 binds
-                1.900000 rover.1 node1 answered
+    void twoSessionsDoNotOwnOneJidAtTheSameTime() {
+        String bound = """
+                0.000001 rover.1 node1 binds 0
+                1.000000 rover.2 node2 binds 900000
                 """;
-        holds(slow + "1.950000 director node1 lags 0\n2.100000 rover.1 node1 answered");
-        breaks(OneOwner.class, List.of(3L, 5L), slow + "2.100000 rover.1 node1 answered");
+        holds(bound + "8.000000 rover.1 node1 answered 800000\n9.000000 rover.1 node1 answered 1100000");
+        holds(bound + "2.000000 rover.1 node1 answered 1100000\n2.000001 rover.1 node1 answered 1200000");
+        breaks(OneOwner.class, List.of(1L, 2L, 3L, 4L), bound + """
+                1.020000 rover.1 node1 resumes 1010000
+                1.040000 rover.1 node1 answered 1030000""");
     }
 
     @Test
-    void whoStoodStillWritesThingsDownLater() {
-        holds("""
-                0.000001 rover.1 node1 binds
-                1.000000 rover.2 node2 binds
-                2.300000 rover.1 node1 answered
-                2.300001 history - stood-still 1200000""");
-        breaks(OneOwner.class, List.of(3L, 4L), """
-                0.000001 rover.1 node1 binds
-                0.900000 history - stood-still 800000
-                1.000000 rover.2 node2 binds
-                2.300000 rover.1 node1 answered""");
+    void concurrentBindsMayBeRecordedInEitherOrder() {
+        String firstOneWins = """
+                1.000000 rover.1 node1 binds 0
+                1.100000 rover.2 node2 binds 0
+                2.000000 rover.1 node1 answered 1900000
+                3.000000 rover.1 node1 answered 2900000
+                """;
+        holds(firstOneWins);
+        breaks(OneOwner.class, List.of(1L, 2L, 5L, 6L), firstOneWins + """
+                4.000000 rover.2 node2 answered 3900000
+                5.000000 rover.2 node2 answered 4900000""");
+    }
+
+    @Test
+    void sessionsSurviveMaintenanceAndRoomsSeeNothing() {
+        String drained = """
+                0.000001 alice node1 binds
+                0.000002 director node1 begins drain
+                """;
+        holds(drained + "0.000003 alice node2 resumes");
+        breaks(SessionsSurvive.class, List.of(1L, 3L), drained + "0.000003 alice node2 binds");
+        breaks(SessionsSurvive.class, List.of(3L), drained + "0.000003 bob node2 sees-leave talk alice");
+        holds(drained + "0.000003 alice - leaves talk\n0.000004 bob node2 sees-leave talk alice");
+    }
+
+    @Test
+    void onlyASessionOnOneOfTwoFailedNodesMayEnd() {
+        String one = """
+                0.000001 alice node1 binds
+                0.000002 carol node3 binds
+                0.000003 director node1 fails
+                """;
+        String two = one + "0.000004 director node2 fails\n";
+        holds(two + "0.000005 carol node3 sees-leave talk alice\n0.000006 alice node3 binds");
+        breaks(SessionsSurvive.class, List.of(2L, 5L), two + "0.000005 carol node3 binds");
+        breaks(
+                SessionsSurvive.class,
+                List.of(5L, 6L),
+                two + "0.000005 alice node3 resumes\n0.000006 alice node3 binds");
+        breaks(SessionsSurvive.class, List.of(1L, 6L), one + """
+                0.000004 director node1 whole
+                0.000005 director node2 fails
+                0.000006 alice node3 binds""");
+    }
+
+    @Test
+    void onlyADirectMessageToOneOfTwoFailedNodesMayBeLost() {
+        String two = """
+                0.000001 alice node1 binds
+                0.000002 carol node3 binds
+                0.000003 director node1 fails
+                0.000004 director node2 fails
+                """;
+        holds(two + "0.000005 bob node2 acked alice s1");
+        breaks(NothingLost.class, List.of(5L), two + "0.000005 bob node2 acked carol s1");
+        breaks(NothingLost.class, List.of(5L), two + "0.000005 bob node2 acked talk s1");
+    }
+
+    @Test
+    void aRollbackNeitherReadmitsNorExpelsNorRepeatsHistory() {
+        String joined = """
+                0.000001 alice node1 sends talk s1
+                0.000002 alice node1 sends talk s2
+                0.000003 dave node1 hears talk alice s1 8
+                """;
+        String left = joined + "0.000004 dave - leaves talk\n0.000005 dave node1 sees-leave talk dave\n";
+        holds(left + "0.000006 bob node1 hears talk alice s2 9");
+        holds(left + "0.000006 dave - joins talk\n0.000007 dave node1 reads-up talk alice s1 8");
+        breaks(OnlyOccupantsRead.class, List.of(5L, 6L), left + "0.000006 dave node1 hears talk alice s2 9");
+        breaks(OnlyOccupantsRead.class, List.of(3L, 4L), joined + "0.000004 dave node1 reads-up talk alice s1 8");
+        breaks(RoomsAgree.class, List.of(3L, 3L, 4L), joined + """
+                0.000004 bob node1 hears talk alice s2 9
+                0.000005 dave - leaves talk""");
+    }
+
+    @Test
+    void aRollbackDiscardsOnlyTheSettingsAfterTheBackup() {
+        String rolledBack = """
+                0.000001 operator node1 wrote 1
+                0.000002 director node1 backs-up
+                0.000003 operator node1 wrote 2
+                0.000004 director node1 rolls-back
+                0.000005 operator node1 writes 3
+                0.000006 director node1 rolled-back
+                0.000007 operator node1 wrote 3
+                0.000008 operator node1 wrote 4
+                """;
+        holds(rolledBack + "0.000009 operator node2 reads 1,4");
+        breaks(ValuesStay.class, List.of(1L, 9L), rolledBack + "0.000009 operator node2 reads 4");
+        breaks(ValuesStay.class, List.of(8L, 9L), rolledBack + "0.000009 operator node2 reads 1");
+    }
+
+    @Test
+    void aMessageIsCountedUnderTheFaultDuringWhichItWasSent() {
+        String table = on("""
+                0.000001 director node1 begins kill
+                0.000002 alice node1 sends bob s1
+                0.000003 director node1 begins stop
+                0.000004 alice node1 acked bob s1""").table();
+        assertTrue(
+                table.contains("| kill | 0 | | | | | 1 | 1 |") && table.contains("| stop | 0 | | | | | 0 | 0 |"),
+                table);
     }
 
     @Test
@@ -230,6 +307,12 @@ final class VerdictTest {
                 5.000000 alice node1 answered""");
         breaks(MinorityIsSilent.class, List.of(1L, 2L), cut + "3.300000 alice node1 answered");
         breaks(MinorityIsSilent.class, List.of(1L, 2L), cut + "3.300000 alice node1 binds");
+        holds(cut + "9.000000 alice node1 answered 2900000");
+        holds(cut + "4.300000 alice node1 answered\n4.300001 history - stood-still 1200000");
+        breaks(
+                MinorityIsSilent.class,
+                List.of(1L, 3L),
+                cut + "3.300000 bob node1 sends alice s1\n3.400000 alice node1 gets bob s1");
         holds("1.000000 director node1 begins loss\n9.000000 alice node1 answered");
     }
 

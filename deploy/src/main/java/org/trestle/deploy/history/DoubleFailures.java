@@ -1,0 +1,77 @@
+package org.trestle.deploy.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Finds the exception to the delivery guarantee: two nodes have failed before the cluster was whole again. A session on one of them may
+ * have lost its replica too, and the other may have held messages for it. Sessions on the third node have no such excuse.
+ */
+final class DoubleFailures {
+    /** The lines from one {@code whole} to the next. */
+    private static final class Period {
+        private final long firstLine;
+        private long lastLine = Long.MAX_VALUE;
+        private final Set<String> failed = new HashSet<>();
+
+        /** The nodes on which each client's session has been. */
+        private final Map<String, Set<String>> visited = new HashMap<>();
+
+        private Period(long firstLine) {
+            this.firstLine = firstLine;
+        }
+
+        private void visits(String client, String node) {
+            visited.computeIfAbsent(client, first -> new HashSet<>()).add(node);
+        }
+    }
+
+    private final List<Period> periods = new ArrayList<>(List.of(new Period(0)));
+    private final Map<String, String> locations = new HashMap<>();
+
+    void take(Event event) {
+        Period current = periods.get(periods.size() - 1);
+        switch (event.what()) {
+            case FAILS -> current.failed.add(event.node());
+            case BINDS, RESUMES -> {
+                locations.put(event.who(), event.node());
+                current.visits(event.who(), event.node());
+            }
+            case BEGINS -> {
+                if (current.failed.isEmpty()) {
+                    current.visited.clear();
+                    locations.forEach(current::visits);
+                }
+            }
+            case WHOLE -> {
+                current.lastLine = event.line();
+                Period next = new Period(event.line());
+                locations.forEach(next::visits);
+                periods.add(next);
+            }
+            default -> {}
+        }
+    }
+
+    /** Whether {@code event} falls into a double failure that includes {@code node}. Valid after the last event. */
+    boolean involves(Event event, String node) {
+        Period period = period(event);
+        return period.failed.size() > 1 && period.failed.contains(node);
+    }
+
+    /** Whether {@code event} falls into a double failure that includes a node of the client's session. Valid after the last event. */
+    boolean affects(Event event, String client) {
+        return period(event).visited.getOrDefault(client, Set.of()).stream().anyMatch(node -> involves(event, node));
+    }
+
+    private Period period(Event event) {
+        return periods.stream()
+                .filter(each -> each.firstLine <= event.line() && event.line() < each.lastLine)
+                .findFirst()
+                .orElseThrow();
+    }
+}
