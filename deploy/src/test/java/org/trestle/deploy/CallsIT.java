@@ -2,7 +2,6 @@ package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +32,6 @@ final class CallsIT {
     void goOnWhenEachNodeDies() throws Exception {
         PageScript.need();
         CallRecord record = new CallRecord();
-        boolean stoodStill;
         Path noted = directory.resolve("noted");
         try (TestCluster cluster = TestCluster.onLoopback()) {
             if (MEASURED != null) {
@@ -53,8 +51,6 @@ final class CallsIT {
                         List.of("refused", "joined", "seen and heard", "gone on", "left"),
                         PageScript.run("calls.mjs", Map.of(), deeds(cluster, record), words.toArray(String[]::new)));
             }
-            stoodStill = cluster.nodes().stream()
-                    .anyMatch(node -> !node.logged(" fenced: ").isEmpty());
             cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.SOON);
         }
         record.read(noted);
@@ -63,7 +59,6 @@ final class CallsIT {
         if (MEASURED != null) {
             report.write(Path.of(MEASURED));
         }
-        assumeFalse(stoodStill, "skipped: this machine stood still for so long that nodes lost their majority");
         for (String guest : record.guests()) {
             assertTrue(record.count(guest, "resumed") > 0, guest + " has resumed no session");
             assertEquals(0, record.count(guest, "new"), guest + " had to log in anew");

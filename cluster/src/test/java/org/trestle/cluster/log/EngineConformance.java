@@ -196,6 +196,7 @@ public abstract class EngineConformance {
             Node cut = nodes.follower();
             nodes.hub.isolate(cut.id, nodes.ids());
             nodes.pause(Duration.ofMillis(1500));
+            assertTrue(nodes.losesTouch(cut), "an isolated node must stop renewing its lease");
             long now = nodes.hub.timers().nanos();
             nodes.expect(now - cut.log().status().quorumHeard() > 1_000_000_000L, "who is cut off hears nobody");
             nodes.expect(now - leader.log().status().quorumHeard() < 250_000_000L, "the leader hears the other");

@@ -129,8 +129,23 @@ public final class Nodes implements AutoCloseable {
     }
 
     /**
-     * Asserts what holds only while the nodes do their work in time. On a machine that did nothing for a while an election is
-     * right and not a fault, so the test is skipped there, with the reason.
+     * Whether the node no longer reports contact with a quorum. Messages that were in flight may be processed late on a slow machine,
+     * so this allows several seconds for one without any change.
+     */
+    public boolean losesTouch(Node node) {
+        for (int attempt = 0; attempt < 5; attempt++) {
+            long before = node.log().status().quorumHeard();
+            pause(Duration.ofSeconds(1));
+            if (node.log().status().quorumHeard() <= before) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Asserts a property of timing or liveness, and skips the test if it fails on a machine that was paused. Never use this for a
+     * safety property: those hold on any machine, and need an ordinary assertion.
      */
     public void expect(boolean held, String what) {
         if (!held) {

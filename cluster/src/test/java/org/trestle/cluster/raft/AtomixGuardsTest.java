@@ -237,6 +237,7 @@ final class AtomixGuardsTest {
                     PATIENCE,
                     () -> !muted.log().status().leading());
             nodes.pause(Duration.ofSeconds(1));
+            assertTrue(nodes.losesTouch(muted), "a node that is not heard must stop renewing its lease");
             long later = (muted.log().status().quorumHeard() - since) / 1_000_000;
             nodes.expect(later < 100, "in touch with a quorum until " + later + " ms after it was cut off");
             nodes.hub.heal();
