@@ -1,0 +1,267 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.deploy.HostileVisitor.Identity;
+
+/**
+ * Hostile clients abuse three nodes with 256 MiB heaps while bystanders chat and an operator changes settings.
+ *
+ * <p>The short form runs each {@link Abuse} once. With {@code -Dtrestle.rounds=N}, each abuse runs N times with each
+ * identity that it applies to, and the nodes use the default lease and election timeout. {@code -Dtrestle.seed} selects
+ * the order, the identities, the target nodes and the source addresses.
+ */
+final class HostileClientsIT {
+    private static final long SEED = Long.getLong("trestle.seed", 1);
+    private static final int ROUNDS = Integer.getInteger("trestle.rounds", 0);
+    private static final int CONCURRENT_VISITORS = 4;
+    private static final Duration VISIT = Duration.ofSeconds(ROUNDS == 0 ? 15 : 25);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
+    private static final int MAX_LOG_LINES_PER_ROUND = 1_000;
+
+    /** Covers what the bystanders leave behind, such as the history of their room and the time of their last login. */
+    private static final long STATE_TOLERANCE_BYTES = 64 << 10;
+
+    /** Covers loaded classes, hash tables that do not shrink, and the cache of recent log entries. */
+    private static final long HEAP_TOLERANCE_BYTES = 24 << 20;
+
+    private final Closing closing = new Closing();
+    private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
+    private TestCluster cluster;
+
+    private record Visit(Abuse abuse, Identity identity, long seed) {}
+
+    @AfterEach
+    void stop() {
+        threads.shutdownNow();
+        closing.close();
+    }
+
+    @Test
+    void bystandersAreServedAndResourcesReturnToTheirBaseline() throws Exception {
+        formCluster();
+        Bystanders bystanders = closing.add(new Bystanders(cluster));
+        bystanders.chat(0);
+        bystanders.visit(0);
+        bystanders.administer(0);
+        Map<String, Double> budgetsBefore = budgets();
+        List<Long> heapsBefore = heaps();
+        List<Integer> linesBefore =
+                cluster.nodes().stream().map(node -> node.logged("").size()).toList();
+        addHostileUsers();
+
+        List<Future<?>> visits = new ArrayList<>();
+        plan().forEach(visit -> visits.add(threads.submit(() -> run(visit))));
+        Set<String> alarms = new TreeSet<>();
+        int turn = 1;
+        for (; !visits.stream().allMatch(Future::isDone); turn++) {
+            bystanders.chat(turn);
+            if (turn % 4 == 0) {
+                bystanders.visit(turn / 4);
+                bystanders.administer(turn / 4);
+                Pattern.compile("\"type\":\"budgetExhausted\",\"about\":\"[^/]*/([^\"]*)")
+                        .matcher(cluster.node(1).type("xmpp", "alarms", "--json"))
+                        .results()
+                        .forEach(alarm -> alarms.add(alarm.group(1)));
+            }
+            LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+        }
+        for (Future<?> visit : visits) {
+            visit.get();
+        }
+        System.out.println("measured: seed " + SEED + ", " + (turn - 1) + " bystander turns, the slowest took "
+                + bystanders.slowestChat().toMillis() + " ms; alarms for the budgets " + alarms);
+        assertTrue(alarms.size() > 1, "the visitors reached several limits, and alarms said so: " + alarms);
+
+        bystanders.readOfflineMessages();
+        // An account keeps its data until it is deleted. Guests expire, which deleting them anticipates.
+        HostileVisitor.ACCOUNTS.forEach(this::deleteUser);
+        HostileVisitor.GUESTS.forEach(this::deleteUser);
+        awaitBaseline(budgetsBefore, heapsBefore);
+        for (int i = 0; i < cluster.nodes().size(); i++) {
+            NodeProcess node = cluster.nodes().get(i);
+            List<String> lines = node.logged("");
+            List<String> added = lines.subList(linesBefore.get(i), lines.size());
+            assertEquals(
+                    List.of(),
+                    added.stream()
+                            .filter(Pattern.compile("(?i)fenced|OutOf\\w*Memory| ERROR |^\\s+at ")
+                                    .asPredicate())
+                            .limit(20)
+                            .toList(),
+                    node + " neither fenced nor failed");
+            assertTrue(
+                    added.size() < MAX_LOG_LINES_PER_ROUND * Math.max(1, ROUNDS),
+                    node + " logged " + added.size() + " lines");
+        }
+    }
+
+    private void formCluster() throws IOException {
+        cluster = closing.add(TestCluster.onLoopback());
+        for (NodeProcess node : cluster.nodes()) {
+            node.java("-Xmx256m");
+            // Without TLS, the visitors spend the processors on filling the nodes instead of on encryption.
+            node.with("trestle.clients.plain-on-loopback = true\n"
+                    + (ROUNDS == 0 ? "" : "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }"));
+        }
+        cluster.form();
+        cluster.node(1).type("xmpp", "multi_domain", "add", HostileVisitor.ANONYMOUS_DOMAIN);
+        cluster.node(1).type("xmpp", "anonymous", "enable", HostileVisitor.ANONYMOUS_DOMAIN);
+        cluster.node(1)
+                .typeWith(
+                        "admin\n",
+                        "xmpp",
+                        "user",
+                        "add",
+                        "admin@" + TestCluster.DOMAIN,
+                        "--admin",
+                        "--password-file",
+                        "-");
+    }
+
+    /** Guests are accounts with an expiry time, which only XEP-0133 creates. */
+    private void addHostileUsers() throws IOException {
+        HostileVisitor.ACCOUNTS.forEach(name -> cluster.addUser(name, HostileVisitor.PASSWORD));
+        try (RawClient admin = RawClient.tls(cluster.node(1), "127.0.0.1")) {
+            admin.login(TestCluster.DOMAIN, "admin", "admin");
+            String command = "<iq type='set' id='add' to='" + TestCluster.DOMAIN + "'><command "
+                    + "xmlns='http://jabber.org/protocol/commands' node='http://jabber.org/protocol/admin#add-user'";
+            for (String name : HostileVisitor.GUESTS) {
+                admin.write(command + "/></iq>");
+                String session = RawClient.attribute(admin.await("(?s)<iq.*?</iq>"), "sessionid");
+                admin.write(command + " sessionid='" + session + "'><x xmlns='jabber:x:data' type='submit'>"
+                        + field("accountjid", name + "@" + TestCluster.DOMAIN)
+                        + field("password", HostileVisitor.PASSWORD)
+                        + field("password-verify", HostileVisitor.PASSWORD)
+                        + field("x-expiry", "86400") + "</x></command></iq>");
+                assertEquals("completed", RawClient.attribute(admin.await("(?s)<iq.*?</iq>"), "status"));
+            }
+        }
+    }
+
+    private static String field(String name, String value) {
+        return "<field var='" + name + "'><value>" + value + "</value></field>";
+    }
+
+    private void deleteUser(String name) {
+        cluster.node(1).type("xmpp", "user", "del", name + "@" + TestCluster.DOMAIN);
+    }
+
+    private static List<Visit> plan() {
+        Random random = new Random(SEED);
+        List<Visit> visits = new ArrayList<>();
+        int rotation = random.nextInt(Identity.values().length);
+        for (Abuse abuse : Abuse.values()) {
+            List<Identity> identities = abuse.identities();
+            for (int i = 0; i < Math.max(1, ROUNDS * identities.size()); i++) {
+                visits.add(new Visit(abuse, identities.get(rotation++ % identities.size()), random.nextLong()));
+            }
+        }
+        Collections.shuffle(visits, random);
+        return visits;
+    }
+
+    /** The visitor holds its connections for the whole duration of the visit, even if it finishes early. */
+    private void run(Visit visit) {
+        HostileVisitor visitor = new HostileVisitor(visit.identity(), cluster.nodes(), visit.seed());
+        CompletableFuture<Void> end = CompletableFuture.runAsync(
+                visitor::close,
+                CompletableFuture.delayedExecutor(VISIT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
+        visit.abuse().run(visitor);
+        end.join();
+        System.out.println(visit + " completed " + visitor.completedSteps() + " steps");
+    }
+
+    private void awaitBaseline(Map<String, Double> budgetsBefore, List<Long> heapsBefore) throws Exception {
+        long deadline = System.nanoTime() + RECOVERY_TIMEOUT.toNanos();
+        List<String> excess;
+        do {
+            LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+            excess = excessBudgets(budgetsBefore);
+            if (excess.isEmpty()) {
+                excess = excessHeaps(heapsBefore);
+            }
+        } while (!excess.isEmpty() && System.nanoTime() < deadline);
+        assertEquals(List.of(), excess, "everything returns to its baseline");
+    }
+
+    private List<String> excessBudgets(Map<String, Double> before) throws IOException {
+        List<String> excess = new ArrayList<>();
+        budgets().forEach((name, used) -> {
+            double baseline = before.getOrDefault(name, 0.0);
+            // A count may include the connection that reads the metrics.
+            long tolerance = countsBytes(name) ? STATE_TOLERANCE_BYTES : 2;
+            if (used > baseline + tolerance) {
+                excess.add(name + " is " + used + " and was " + baseline);
+            }
+        });
+        return excess;
+    }
+
+    private static boolean countsBytes(String sample) {
+        return Stream.of(Resource.values())
+                .anyMatch(resource ->
+                        resource.unit() == Resource.Unit.BYTES && sample.contains('"' + resource.id() + '"'));
+    }
+
+    private List<String> excessHeaps(List<Long> before) throws Exception {
+        List<Long> after = heaps();
+        System.out.println("measured: live heap in bytes was " + before + " and is " + after);
+        return IntStream.range(0, after.size())
+                .filter(i -> after.get(i) > before.get(i) + HEAP_TOLERANCE_BYTES)
+                .mapToObj(i ->
+                        "the heap of " + cluster.nodes().get(i) + " is " + after.get(i) + " and was " + before.get(i))
+                .toList();
+    }
+
+    /** Returns the use of every budget on every node. */
+    private Map<String, Double> budgets() throws IOException {
+        Map<String, Double> used = new TreeMap<>();
+        for (NodeProcess node : cluster.nodes()) {
+            new WebApi(node, Bystanders.OPERATOR, Bystanders.OPERATOR_PASSWORD)
+                    .metrics()
+                    .forEach((sample, value) -> {
+                        if (sample.startsWith("budget_used")) {
+                            used.put(node + " " + sample, value);
+                        }
+                    });
+        }
+        return used;
+    }
+
+    /** Returns the size of the live objects of each node. The histogram runs a full collection and ends with the total. */
+    private List<Long> heaps() throws Exception {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        List<Long> heaps = new ArrayList<>();
+        for (NodeProcess node : cluster.nodes()) {
+            String histogram = Shell.run(jcmd, Long.toString(node.pid()), "GC.class_histogram")
+                    .strip();
+            heaps.add(Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)));
+        }
+        return heaps;
+    }
+}
