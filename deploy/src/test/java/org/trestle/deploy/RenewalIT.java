@@ -73,7 +73,7 @@ final class RenewalIT {
         assertShown("two");
 
         renew("two", "three");
-        node.awaitLogged("the node's certificate stays as it is: the key .*live.key does not belong to", Await.SOON);
+        node.awaitLogged("the node's certificate was not replaced: the key .*live.key does not belong to", Await.SOON);
         assertShown("two");
         assertTrue(node.type("xmpp", "alarms").contains("the node's certificate is not renewed"));
         renew("three", "three");
@@ -93,7 +93,7 @@ final class RenewalIT {
             relay.awaitLogged("was read again");
             assertEquals("two", shown(relay.tlsPort(), "stun.turn"));
             renew("two", "three");
-            relay.awaitLogged("stays as it is");
+            relay.awaitLogged("was not replaced");
             assertEquals("two", shown(relay.tlsPort(), "stun.turn"));
         }
     }

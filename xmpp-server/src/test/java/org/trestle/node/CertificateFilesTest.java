@@ -121,7 +121,7 @@ final class CertificateFilesTest {
         assertTrue(
                 shown.toString()
                         .contains("clients would refuse fullchain.pem: it is for other.example, not for example.com;"
-                                + " nothing was changed (--force takes it nevertheless)"),
+                                + " nothing was changed (--force installs it anyway)"),
                 shown.toString());
         assertEquals(NodeState.NEW, node.state());
         fails("turn certs a/privkey.pem a/fullchain.pem");
@@ -161,7 +161,7 @@ final class CertificateFilesTest {
                 concern.words()
                         .endsWith("the key " + folder.resolve("a/privkey.pem") + " does not belong to the certificate "
                                 + folder.resolve("a/fullchain.pem")
-                                + ": take the key that the request for this certificate was made with"),
+                                + ": use the key with which this certificate was requested"),
                 concern.words());
 
         live("a", "other.example");
@@ -184,7 +184,7 @@ final class CertificateFilesTest {
         assertTrue(
                 shown.toString()
                         .contains("this node's user may not read " + link.resolve("a/privkey.pem")
-                                + ", so type the command again when the certificate is renewed"),
+                                + ", so run the command again when the certificate is renewed"),
                 shown.toString());
         assertEquals(
                 List.of(), Objects.requireNonNull(node.state().certificate()).sources());
@@ -275,9 +275,8 @@ final class CertificateFilesTest {
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
         assertTrue(
                 shown.toString()
-                        .contains(
-                                "the certificate fullchain.pem is not for xmpp1.example.com, as \"trestle dns expected\" calls"
-                                        + " this node"),
+                        .contains("the certificate fullchain.pem is not for xmpp1.example.com, this node's name in"
+                                + " \"trestle dns expected\""),
                 shown.toString());
     }
 

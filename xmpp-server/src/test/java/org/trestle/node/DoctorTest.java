@@ -134,7 +134,7 @@ final class DoctorTest {
     @Test
     void aResolverFailsNowAndThen() throws Exception {
         node.zones.server("10.61.7.54", FakeZones.right()).failing("10.61.7.54", 2);
-        names("the resolver 10.61.7.54 fails now and then");
+        names("the resolver 10.61.7.54 fails intermittently");
     }
 
     @Test
@@ -168,7 +168,7 @@ final class DoctorTest {
     @Test
     void thePublicNameLeadsElsewhere() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.right("A 10.61.7.\\d", "A 203.0.113.9"));
-        names("leads to 203.0.113.9, where no node of this cluster is known to be");
+        names("leads to 203.0.113.9, which is not a known address of any node of this cluster");
     }
 
     @Test
@@ -288,7 +288,7 @@ final class DoctorTest {
         node.turn.verdict =
                 new ProbeVerdict(Outcome.NOTHING_ARRIVED, "relay " + relay + " does not answer", -1, 0, relay);
         names("relay xmpp2 (UDP 10.61.7.2 port 3478) does not answer", MEDIA);
-        assertTrue(ask(1).contains("let UDP to port 3478 of xmpp2 through"), ask(1));
+        assertTrue(ask(1).contains("allow UDP to port 3478 of xmpp2 in the firewall"), ask(1));
     }
 
     @Test

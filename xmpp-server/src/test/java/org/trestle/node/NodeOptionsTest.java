@@ -211,9 +211,9 @@ final class NodeOptionsTest {
                         .getMessage());
         refuses("trestle.turn.port = 3478.5", "trestle.turn.port = 3478.5, expected a port, 1 to 65535");
         refuses("trestle.turn.tls-port = 0", "trestle.turn.tls-port = 0, expected a port, 1 to 65535, or null");
-        refuses("trestle.turn.realm = conference.example.com", "expected 1 to 12 octets");
-        refuses("trestle.turn.realm = \"ñññññññ\"", "expected 1 to 12 octets");
-        refuses("trestle.turn.realm = \"a\\u001bb\"", "expected 1 to 12 octets that can be seen");
+        refuses("trestle.turn.realm = conference.example.com", "expected 1 to 12 printable octets");
+        refuses("trestle.turn.realm = \"ñññññññ\"", "expected 1 to 12 printable octets");
+        refuses("trestle.turn.realm = \"a\\u001bb\"", "expected 1 to 12 printable octets");
         refuses("trestle.turn.users = [\"a:secret\", \"a:other\"]", "trestle.turn.users (not shown), expected a list");
         refuses("trestle.turn.users = [\"" + "a".repeat(509) + ":secret\"]", "names of at most 508 octets");
         String key = "a key of a program";

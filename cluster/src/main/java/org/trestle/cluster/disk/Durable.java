@@ -15,25 +15,28 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Files and directories that are there, whole, after a power loss: written aside, forced to disk, then renamed. */
+/**
+ * File operations that survive a power loss. A file is written under a temporary name, flushed to disk and then
+ * renamed.
+ */
 public final class Durable {
 
     private Durable() {}
 
-    /** Writes what a file is to hold. */
+    /** Writes the content of a file. */
     public interface Content {
         void write(OutputStream out) throws IOException;
     }
 
     /**
-     * Replaces {@code file}, by way of one beside it whose name ends in {@code .new}. It is readable by its owner only; after a crash
-     * it is the old one or the new one, never a part.
+     * Atomically replaces {@code file} through a temporary file whose name ends in {@code .new}. The file is readable
+     * only by its owner. After a crash it has either the old or the new content, never a part of it.
      */
     public static void write(Path file, byte[] content) throws IOException {
         write(file, out -> out.write(content));
     }
 
-    /** The same in pieces, for what is too big to be in memory twice. */
+    /** Atomically replaces {@code file} with streamed content, for data that is too large to hold in memory twice. */
     public static void write(Path file, Content content) throws IOException {
         Path directory = parent(file);
         Files.createDirectories(directory);
@@ -52,7 +55,7 @@ public final class Durable {
         force(directory);
     }
 
-    /** Renames a directory; both names are as they should be on disk when this returns. */
+    /** Renames a file or directory. The rename is durable when this returns. */
     public static void rename(Path from, Path to) throws IOException {
         try {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
@@ -62,14 +65,14 @@ public final class Durable {
         force(parent(to));
     }
 
-    /** Deletes a file and says so to the disk. */
+    /** Deletes a file and flushes its directory to disk. */
     public static void delete(Path file) throws IOException {
         if (Files.deleteIfExists(file)) {
             force(parent(file));
         }
     }
 
-    /** Deletes a directory with all that is in it; one that is not there is fine. */
+    /** Deletes a directory recursively. Does nothing if it does not exist. */
     public static void deleteTree(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;
@@ -84,7 +87,7 @@ public final class Durable {
         force(parent(directory));
     }
 
-    /** The names of all files in it are on disk when this returns. */
+    /** Flushes the entries of a directory to disk. */
     public static void force(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

@@ -1,4 +1,4 @@
-/** Files that survive a power loss. Imports nothing of ours. */
+/** File operations that survive a power loss. This package imports no other Trestle package. */
 @NullMarked
 package org.trestle.cluster.disk;
 

@@ -11,8 +11,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * The members as this node last knew them, in a file beside the log: with it a node that starts finds the others before
- * it has heard anything from them.
+ * Stores the last known list of members in a file next to the Raft log. A starting node uses it to find the other
+ * members before it has heard from them.
  */
 public final class Book {
     private static final String FILE = "members";
@@ -20,7 +20,7 @@ public final class Book {
 
     private Book() {}
 
-    /** Replaces the file; one line a member. */
+    /** Replaces the file, writing one line per member. */
     public static void write(Path cluster, List<Hello.Member> members) throws IOException {
         StringBuilder text = new StringBuilder(FORMAT).append('\n');
         for (Hello.Member member : members) {
@@ -36,7 +36,7 @@ public final class Book {
         Durable.write(cluster.resolve(FILE), text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The members in the file, none when there is no file. */
+    /** Returns the members in the file, or an empty list if the file does not exist. */
     public static List<Hello.Member> read(Path cluster) throws IOException {
         Path file = cluster.resolve(FILE);
         if (!Files.exists(file)) {
@@ -44,7 +44,7 @@ public final class Book {
         }
         String[] lines = Files.readString(file).split("\n", -1);
         if (!lines[0].equals(FORMAT)) {
-            throw new IOException(file + " is not a list of members of this version");
+            throw new IOException(file + " is not a member list in this version's format");
         }
         List<Hello.Member> members = new ArrayList<>();
         for (int i = 1; i < lines.length; i++) {

@@ -12,40 +12,42 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Which rows of a node the cluster lacks or has otherwise, so that joining loses nothing unsaid. Values are compared by
- * their hash and do not travel.
+ * The protocol that finds the rows of a joining node that the cluster lacks or stores with another value, so that
+ * joining never loses data silently. Only hashes of the values are sent.
  */
 public final class Compare {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** Guests ask with the proof of their invitation. */
+    /** The RPC subject. A joining node includes the proof of its invitation. */
     public static final String SUBJECT = "join.compare";
 
-    /** Rows of one question at most. */
+    /** The maximum number of rows per request. */
     public static final int CHUNK = 2_000;
 
-    /** Bytes of keys and hashes in one question: a guest may send 64 KiB at once. */
+    /** The maximum bytes of keys and hashes per request. A joining node may send 64 KiB per message. */
     private static final int CHUNK_BYTES = 60_000;
 
-    /** Rows that are compared as one at first. */
+    /** The number of rows that share one hash in the first pass. */
     static final int RANGE = 500;
 
     /**
-     * Before the name of a table in a question about ranges. A member of the first release knows no table of such a name, and
-     * so says that all ranges are missing, which leads to the questions that it knows.
+     * The table name prefix for a request about ranges. A member running the first release knows no table of that name
+     * and reports all ranges as missing, so the joining node falls back to the row requests that this member supports.
      */
     private static final String RANGES = ".ranges/";
 
-    /** The same for questions about keys alone, whatever the values are. */
+    /** The table name prefix for a request that compares only keys and ignores values. */
     static final String NAMES = ".names/";
 
-    /** Bytes of a hash: enough to tell two values apart, when nobody gains from making them collide. */
+    /**
+     * The hash length in bytes. It suffices to distinguish values because there is no incentive to create collisions.
+     */
     private static final int HASH = 16;
 
-    /** A row by its key and the first half of the SHA-256 of its value. */
+    /** A row's key and the first half of the SHA-256 of its value. */
     public record Entry(String key, byte[] hash) {}
 
-    /** A part of one table. */
+    /** A request to compare part of one table. */
     public record Question(String invitation, String table, List<Entry> entries) {
         public Question {
             entries = List.copyOf(entries);
@@ -69,7 +71,7 @@ public final class Compare {
                 String table = in.readUTF();
                 int count = in.readInt();
                 if (count < 0 || count > CHUNK) {
-                    throw new IllegalArgumentException(count + " rows in one question");
+                    throw new IllegalArgumentException(count + " rows in one request");
                 }
                 List<Entry> entries = new ArrayList<>();
                 for (int i = 0; i < count; i++) {
@@ -82,7 +84,7 @@ public final class Compare {
 
     private Compare() {}
 
-    /** {@code rows} of one table as questions of bounded size. */
+    /** Splits {@code rows} of one table into requests of bounded size. */
     static List<Question> questions(String invitation, String table, List<Row> rows) {
         return split(
                 invitation,
@@ -92,7 +94,10 @@ public final class Compare {
                         .toList());
     }
 
-    /** The same in short: an entry for each {@value #RANGE} rows, by the last key and the hash of all of them. */
+    /**
+     * Creates summary requests with one entry per {@value #RANGE} rows, consisting of the last key and the hash of the
+     * range.
+     */
     static List<Question> ranges(String invitation, String table, List<Row> rows) {
         List<Entry> entries = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += RANGE) {
@@ -122,7 +127,10 @@ public final class Compare {
         return questions;
     }
 
-    /** The keys that {@code tables} lacks, or has with another value; of ranges those that are not the same as a whole. */
+    /**
+     * Returns the keys that {@code tables} lacks or stores with another value. For a range request, returns the ranges
+     * that differ.
+     */
     static List<String> missing(Question question, Tables tables) {
         if (question.table().startsWith(RANGES)) {
             return different(question, tables.rows(question.table().substring(RANGES.length())));
@@ -144,7 +152,10 @@ public final class Compare {
         return missing;
     }
 
-    /** Where a range begins is known only after the one before it, so the first of a question may differ for nothing. */
+    /**
+     * Returns the ranges that differ. A range's start is derived from the previous range, so the first range of a
+     * request may be a false positive.
+     */
     private static List<String> different(Question question, List<Row> rows) {
         List<String> different = new ArrayList<>();
         int next = 0;
@@ -177,7 +188,7 @@ public final class Compare {
         return FORMAT.read(bytes, in -> {
             int count = in.readInt();
             if (count < 0 || count > CHUNK) {
-                throw new IllegalArgumentException(count + " rows in one answer");
+                throw new IllegalArgumentException(count + " rows in one response");
             }
             List<String> missing = new ArrayList<>();
             for (int i = 0; i < count; i++) {
@@ -209,7 +220,7 @@ public final class Compare {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every Java has SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
         }
     }
 }

@@ -12,16 +12,20 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The newcomer's side of {@link Compare}: what would be lost. A large table is first compared by ranges, and then row by row
- * where these differ, so that who comes back with the cluster's own data asks a handful of questions.
+ * The joining node's side of {@link Compare}, which determines the data that joining would lose. A large table is
+ * compared by ranges first and then row by row where ranges differ, so a node that rejoins with the cluster's own data
+ * needs only a few requests.
  */
 final class Comparison {
-    /** When users were here last, and which session is reading its messages: outdated a moment later, and no loss. */
+    /**
+     * Tables of transient data, whose loss does not matter: users' last-seen times, and which session is reading a
+     * user's offline messages.
+     */
     private static final Set<String> PASSING = Set.of("of-account.last-seen", "of-account.offline-taker");
 
     /**
-     * Accounts without XMPP: whoever sets up a cluster over SSH had to make one on each node first, and means the same person by
-     * the same name.
+     * Tables of operator accounts, which are matched by name only. An operator who sets up a cluster over SSH must
+     * first create an account on each node, and the same name means the same person.
      */
     private static final Set<String> BY_NAME = Set.of("operators", "operators.ssh");
 
@@ -30,13 +34,16 @@ final class Comparison {
     private final DataLoss losses = new DataLoss();
     private final Set<String> replaced = new TreeSet<>();
 
-    /** @param member answers an encoded {@link Compare.Question} */
+    /** @param member sends an encoded {@link Compare.Question} to a member and returns the response */
     Comparison(String invitation, Function<byte[], CompletionStage<byte[]>> member) {
         this.invitation = invitation;
         this.member = member;
     }
 
-    /** Tables whose name begins with a dot are left out: nodes make them for themselves, and no operator would miss them. */
+    /**
+     * Compares the tables. Those whose name begins with a dot are skipped, because nodes generate their contents and no
+     * operator would miss them.
+     */
     CompletionStage<DataLoss> run(Tables tables, Iterable<String> names) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (String name : names) {
@@ -47,7 +54,7 @@ final class Comparison {
         return done.thenApply(all -> losses);
     }
 
-    /** The accounts without XMPP that the cluster has otherwise, perhaps with another password. */
+    /** Returns the operator accounts that the cluster stores differently, possibly with another password. */
     Set<String> replaced() {
         return replaced;
     }
@@ -85,7 +92,7 @@ final class Comparison {
         return each(Compare.questions(invitation, name, rows), (question, missing) -> losses.add(name, missing));
     }
 
-    /** The rows of the ranges that end with one of {@code ends}. */
+    /** Returns the rows of the ranges whose last key is in {@code ends}. */
     private static List<Row> inside(Set<String> ends, List<Row> rows) {
         List<Row> inside = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += Compare.RANGE) {
@@ -97,7 +104,7 @@ final class Comparison {
         return inside;
     }
 
-    /** What to do with an answer. */
+    /** Processes one response. */
     private interface Reader {
         void read(Compare.Question question, List<String> missing);
     }

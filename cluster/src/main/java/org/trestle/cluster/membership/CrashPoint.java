@@ -1,12 +1,14 @@
 package org.trestle.cluster.membership;
 
-/** Told before every step of a procedure that changes something, so that tests can end the node at each of them. */
+/**
+ * A hook that is called before each state-changing step of a procedure, so that tests can crash the node at every step.
+ */
 @FunctionalInterface
 public interface CrashPoint {
 
-    /** A running node. */
+    /** The production hook, which does nothing. */
     CrashPoint NONE = step -> {};
 
-    /** May throw: the procedure then stops where it is, as it would when the process ended there. */
+    /** Called before a step. If it throws, the procedure stops as it would if the process had crashed there. */
     void before(String step);
 }

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a node would lose by joining, by table: counted whole, named in part. On one thread at a time. */
+/**
+ * The rows that a node would lose by joining, by table. The description counts all rows and names the first few. Not
+ * thread-safe.
+ */
 final class DataLoss {
     private static final int NAMED = 5;
 

@@ -10,11 +10,12 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.NodeAddress;
 
 /**
- * What a new node finds out about those that it is to be one cluster with. It may begin a cluster only when each of them has said
- * that it is new, too: one that is silent may have the data of a cluster that this node belonged to before it lost its disk.
+ * The result of asking the other initial nodes whether a cluster already exists. A new node may bootstrap a cluster
+ * only if all of them have confirmed that they are new too. A node that does not answer may hold the data of a cluster
+ * to which this node belonged before it lost its disk.
  *
- * @param member one that is in a cluster; null when none has said so
- * @param silent those that gave no answer, with the reason
+ * @param member a node that is already in a cluster; null if none reported that
+ * @param silent the error for each node that did not answer
  */
 record Gathering(@Nullable NodeAddress member, List<String> silent) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -23,7 +24,7 @@ record Gathering(@Nullable NodeAddress member, List<String> silent) {
         return FORMAT.write(out -> out.writeBoolean(clustered));
     }
 
-    /** Asks them all at once. */
+    /** Queries all other nodes concurrently. */
     static CompletionStage<Gathering> ask(List<NodeAddress> others, JoinCredential credential, MemberQueries guests) {
         CompletionStage<Gathering> all = CompletableFuture.completedFuture(new Gathering(null, List.of()));
         for (NodeAddress other : others) {

@@ -6,19 +6,19 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** What a node that wants to join and a member say to each other before the node is a member. */
+/** The messages with which a joining node requests admission from a member. */
 public final class Hello {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** Guests ask to be admitted. */
+    /** The RPC subject of the admission request. */
     public static final String SUBJECT = "join.hello";
 
     /**
-     * Asks to be admitted.
+     * A request for admission.
      *
-     * @param invitation the id of the invitation, which {@link Proven} proves to hold
+     * @param invitation the ID of the invitation, whose possession {@link Proven} proves
      * @param request the certificate request (PKCS #10, PEM) for {@code id}
-     * @param force read by members of the first release only, which ask for it before they take a second or fourth voter
+     * @param force read only by members running the first release, which require it to admit a second or fourth voter
      */
     public record Request(
             String invitation,
@@ -61,10 +61,10 @@ public final class Hello {
     }
 
     /**
-     * A question with the proof that the asker holds the invitation's token.
+     * A request together with proof that its sender holds the invitation token.
      *
-     * @param proof made of the token, the question and the connection
-     * @param question the encoded question
+     * @param proof computed from the token, the request and the channel binding
+     * @param question the encoded request
      */
     public record Proven(byte[] proof, byte[] question) {
         public byte[] encode() {
@@ -84,24 +84,24 @@ public final class Hello {
         }
     }
 
-    /** A member as the joiner is told of it. */
+    /** A member as it is described to the joining node. */
     public record Member(NodeId id, String name, NodeAddress cluster, NodeAddress client) {}
 
     /** The outcome. */
     public enum Verdict {
         ADMITTED,
-        /** Not now: the same question may be answered otherwise in a moment. */
+        /** The request cannot be granted now, but a retry may succeed. */
         LATER,
         REFUSED
     }
 
     /**
-     * The answer.
+     * The response to an admission request.
      *
-     * @param words why, unless admitted
-     * @param certificate the node's certificate (PEM) when admitted
-     * @param ca the certificate of the cluster's CA (PEM) when admitted
-     * @param members whom to talk to when admitted
+     * @param words the reason, unless the node was admitted
+     * @param certificate the node's certificate (PEM) if it was admitted
+     * @param ca the certificate of the cluster's CA (PEM) if the node was admitted
+     * @param members the members to contact if the node was admitted
      */
     public record Answer(Verdict verdict, String words, byte[] certificate, byte[] ca, List<Member> members) {
         private static final int MAX_MEMBERS = 1000;
@@ -110,7 +110,7 @@ public final class Hello {
             members = List.copyOf(members);
         }
 
-        /** A refusal in words. */
+        /** Creates a refusal with a message. */
         public static Answer no(Verdict verdict, String words) {
             return new Answer(verdict, words, new byte[0], new byte[0], List.of());
         }

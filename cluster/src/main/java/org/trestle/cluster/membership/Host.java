@@ -16,16 +16,19 @@ import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.time.Timers;
 
-/** What the procedures ask of the node that runs them. */
+/**
+ * The operations that the membership procedures need from the local node. A membership is the node's ID, key, log and
+ * member list in one cluster; joining or leaving starts a new one.
+ */
 public interface Host {
 
-    /** The data directory, in which {@code cluster} is the present membership of this node. */
+    /** Returns the data directory. Its subdirectory {@code cluster} holds the current membership. */
     Path data();
 
-    /** The id of the present membership. */
+    /** Returns the node ID of the current membership. */
     NodeId self();
 
-    /** The fingerprint of the present membership's authority. */
+    /** Returns the CA fingerprint of the current membership. */
     String authority();
 
     String name();
@@ -38,43 +41,47 @@ public interface Host {
 
     Tables tables();
 
-    /** The names of all tables that have a row. */
+    /** Returns the names of all non-empty tables. */
     Set<String> tableNames();
 
-    /** The log of the present membership; its calls fail while there is none. */
+    /** Returns the log of the current membership. Its methods fail while no membership is open. */
     ReplicatedLog log();
 
     Timers timers();
 
     SecureRandom random();
 
-    /** Where files are read and written: one task at a time, and it may block. */
+    /** Returns the executor for file I/O. It runs one task at a time, and tasks may block. */
     Executor files();
 
-    /** Asks a member, as a member. */
+    /** Sends an RPC to another member, authenticated as a member. */
     CompletionStage<byte[]> ask(NodeId member, String subject, byte[] body);
 
-    /** Forgets a node in the replicated state, and ends what it has. */
+    /** Removes a node from the replicated state and releases everything that it owns. */
     CompletionStage<Void> forget(NodeId node);
 
-    /** Completes when this node serves; fails when it does not after {@code patience}. */
+    /** Completes when this node accepts connections, or fails if it does not within {@code patience}. */
     CompletionStage<Void> serving(Duration patience);
 
-    /** Fences this node, stops the present membership and forgets its state; done already: completes. */
+    /**
+     * Fences this node, stops the current membership and discards its in-memory state. Succeeds if it is already
+     * stopped.
+     */
     CompletionStage<Void> stop();
 
     /**
-     * Stops the present membership, and then reads all that its log holds on this disk, also what no quorum has
-     * confirmed to this node: {@link #tables} have that until {@link #stop}. The log itself stays as it is.
+     * Stops the current membership and then applies every entry of its local log, including entries that this node does
+     * not know to be committed. {@link #tables} returns that state until {@link #stop} is called. The log itself is not
+     * modified.
      */
     CompletionStage<Void> salvage();
 
-    /** Begins a membership with what lies in {@code data/cluster}. */
+    /** Starts the membership stored in {@code data/cluster}. */
     CompletionStage<Void> start(LogEngine.Start how);
 
-    /** Members of the present membership's log, this node left out. */
+    /** Returns the other members in the current Raft configuration. */
     Collection<NodeId> others();
 
-    /** What the operator must know, shown with every status; null when there is nothing. */
+    /** Sets the notice that is shown to the operator with every status, or clears it if null. */
     void notice(@Nullable String words);
 }

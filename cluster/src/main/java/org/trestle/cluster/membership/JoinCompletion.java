@@ -17,9 +17,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.Durable;
 import org.trestle.cluster.log.LogEngine;
 
-/** The second half of joining, from the exchange of the directories to the vote, and the way back from there. */
+/** The second half of joining, from the directory swap until the node is a voter, and the rollback of that half. */
 final class JoinCompletion {
-    /** By the name that operators know from the log. */
+    /** The logger keeps the name that operators know from existing logs. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Arrival");
 
     static final String UNDOING = "undoing";
@@ -42,14 +42,14 @@ final class JoinCompletion {
         this.places = new Places(host.data());
     }
 
-    /** From the journal's {@value Joiner#SWAPPED} to the end. */
+    /** Runs the remaining steps after the journal has recorded {@value Joiner#SWAPPED}. */
     CompletionStage<Void> finish(Consumer<String> progress) {
-        host.notice("this node is joining a cluster and does not vote yet. If it stays so, run the same \"xmpp cluster "
-                + "join\" again, or give it up with \"xmpp cluster remove\".");
+        host.notice("this node is joining a cluster and does not vote yet. If this persists, run the "
+                + "same \"xmpp cluster join\" again, or cancel the join with \"xmpp cluster remove\".");
         return new Steps(host.files(), crashes, progress)
-                .then("join: open", "starting as a member to be", () -> host.start(LogEngine.Start.JOIN))
-                .then("join: vote", "waiting for a vote in the cluster", () -> vote(progress))
-                .then("join: serve", "waiting until this node serves", () -> host.serving(SERVING))
+                .then("join: open", "starting as a joining node", () -> host.start(LogEngine.Start.JOIN))
+                .then("join: vote", "waiting to become a voter in the cluster", () -> vote(progress))
+                .then("join: serve", "waiting until this node accepts connections", () -> host.serving(SERVING))
                 .then(
                         "join: row",
                         "",
@@ -87,7 +87,7 @@ final class JoinCompletion {
                 .anyMatch(member -> member.id().equals(host.self()) && member.voting());
         return voting
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedFuture(new NotYet("the cluster has not given this node its vote yet"));
+                : CompletableFuture.failedFuture(new NotYet("the cluster has not made this node a voter yet"));
     }
 
     private CompletionStage<Void> abandon(String why, Consumer<String> progress) {
@@ -98,12 +98,13 @@ final class JoinCompletion {
             undone = CompletableFuture.failedFuture(unreadable);
         }
         return undone.handle((back, failure) -> failure == null
-                        ? Steps.<Void>refuse("joining failed: " + why + ". The cluster has forgotten this attempt, and "
-                                + "this node runs alone as before. Print a new token and try again.")
-                        : Steps.<Void>refuse("joining failed: " + why + ", and no member confirmed that the attempt is "
-                                + "forgotten (" + Failures.words(failure) + "). This node serves nobody until it has a "
-                                + "vote: run the same command again once the members can be reached, or give it up "
-                                + "with \"xmpp cluster remove\"."))
+                        ? Steps.<Void>refuse("joining failed: " + why
+                                + ". The cluster has discarded this attempt, and this node runs stand-alone as before. "
+                                + "Print a new token and try again.")
+                        : Steps.<Void>refuse("joining failed: " + why
+                                + ", and no member confirmed that the attempt was discarded (" + Failures.words(failure)
+                                + "). This node refuses connections until it is a voter: run the same command again "
+                                + "once the members can be reached, or cancel the join with \"xmpp cluster remove\"."))
                 .thenCompose(stage -> stage);
     }
 
@@ -117,12 +118,12 @@ final class JoinCompletion {
         return seeds;
     }
 
-    /** Has the members forget this node, and becomes what it was before the join; fails when no member confirms. */
+    /** Asks the members to remove this node and then rolls the join back. Fails if no member confirms the removal. */
     CompletionStage<Void> giveUp(Consumer<String> progress) throws IOException {
         return leaveNotice.say(seeds()).thenCompose(forgotten -> back(progress));
     }
 
-    /** Becomes what it was before the join. */
+    /** Restores the state from before the join. */
     CompletionStage<Void> back(Consumer<String> progress) {
         return new Steps(host.files(), crashes, progress)
                 .then("join: stop again", "going back to the stand-alone node", host::stop)

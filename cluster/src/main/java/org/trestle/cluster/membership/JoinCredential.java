@@ -8,33 +8,33 @@ import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** By what a newcomer is let in. */
+/** The credential with which a joining node authenticates. */
 sealed interface JoinCredential {
 
-    /** A token that an operator copied. */
+    /** An invitation token that an operator copied. */
     record Invited(InviteToken token) implements JoinCredential {}
 
-    /** A certificate of the bundle that an operator installed on both sides. */
+    /** A certificate from the trust bundle that an operator installed on both nodes. */
     record Trusted(TlsCredential own, TrustBundle bundle) implements JoinCredential {}
 
-    /** The id of the invitation; empty when there is none. */
+    /** Returns the invitation ID, or an empty string if there is no invitation. */
     default String invitation() {
         return this instanceof Invited invited ? invited.token().id() : "";
     }
 
-    /** The fingerprint of the authority of the cluster that is joined; null when that is not known before. */
+    /** Returns the CA fingerprint of the cluster being joined, or null if it is not known in advance. */
     default @Nullable String authority() {
         return this instanceof Invited invited ? invited.token().authority() : null;
     }
 
-    /** Asks a member, with the proof that goes with it. */
+    /** Sends a request to a member, authenticated with this credential. */
     default CompletionStage<byte[]> ask(MemberQueries guests, NodeAddress member, String subject, byte[] question) {
         if (this instanceof Trusted trusted) {
             byte[] unproven = new Hello.Proven(new byte[0], question).encode();
             return guests.askTrusted(member, trusted.own(), trusted.bundle(), subject, unproven)
                     .exceptionallyCompose(failure -> Steps.refuse(Failures.words(failure)
-                            + ". Where its address is right, both nodes must have installed a bundle with the certificates of both: \"xmpp cluster trust "
-                            + "<bundle>\"."));
+                            + ". If the address is correct, install a bundle with the certificates of both nodes "
+                            + "on both nodes: \"xmpp cluster trust <bundle>\"."));
         }
         InviteToken token = ((Invited) this).token();
         return guests.ask(

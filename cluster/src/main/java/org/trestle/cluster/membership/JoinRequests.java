@@ -22,33 +22,33 @@ import org.trestle.cluster.pki.StoredInvite;
 import org.trestle.cluster.transport.ClockWatch;
 
 /**
- * The member's side: admits nodes that hold an invitation, says what a newcomer would lose, tells those who come back
- * that they were removed, and takes members out. Only the leader admits, for it knows best who is alive; others pass the
- * question on.
+ * The member's side of the membership protocol. It admits nodes that hold an invitation, reports which data a joining
+ * node would lose, informs returning nodes that they were removed, and removes members. Only the leader admits nodes,
+ * because it knows best which members are alive; followers forward the request.
  */
 public final class JoinRequests {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final String AGAIN = " Print a new one on a member with \"xmpp cluster invite\".";
 
-    /** By the name that operators know from the log. */
+    /** The logger keeps the name that operators know from existing logs. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.FrontDesk");
 
-    /** Members pass a newcomer's question on to the leader. */
+    /** The RPC with which a follower forwards an admission request to the leader. */
     public static final String RELAY = "member.hello";
 
-    /** A member asks to be taken out. */
+    /** The RPC with which a member requests its own removal. */
     public static final String REMOVE = "member.remove";
 
-    /** Guests ask what they are to this cluster. */
+    /** The RPC with which a node, which need not be a member, queries its membership status. */
     public static final String STANDING = "member.standing";
 
-    /** New nodes that are to be one cluster ask each other whether there is one already. */
+    /** The RPC with which the initial nodes ask each other whether a cluster already exists. */
     public static final String CLUSTERED = "member.clustered";
 
-    /** How long an admitted node may take to become a member. */
+    /** The time within which an admitted node must become a member. */
     private static final Duration ADMISSION = Duration.ofHours(1);
 
-    /** A member says where it is, before it can say so through the log. */
+    /** The RPC with which a member reports its new address before it can do so through the log. */
     public static final String MOVED = "member.moved";
 
     private final Host host;
@@ -59,25 +59,27 @@ public final class JoinRequests {
         this.removal = new Removal(host, crashes);
     }
 
-    /** A newcomer's question as members pass it on. */
+    /** An admission request in the form in which a follower forwards it. */
     private record Question(boolean trusted, byte[] binding, byte[] proven) {}
 
-    /** Whether somebody may come who is no member: one who was invited, or one who was removed and does not know. */
+    /**
+     * Returns whether a non-member may connect: an invited node, or a removed node that does not know of its removal.
+     */
     public boolean expectsGuests() {
         return !MembershipRows.invitations(host.tables()).isEmpty()
                 || !MembershipRows.removed(host.tables()).isEmpty();
     }
 
     /**
-     * Answers {@link Hello#SUBJECT} of a guest.
+     * Handles {@link Hello#SUBJECT} from a joining node.
      *
-     * @param binding the SHA-256 of the certificate shown to it
-     * @param trusted whether it showed a certificate of the trust bundle, and needs no invitation
+     * @param binding the SHA-256 of the certificate that this node presented to it
+     * @param trusted whether it presented a certificate from the trust bundle and therefore needs no invitation
      */
     public CompletionStage<byte[]> hello(byte[] proven, byte[] binding, boolean trusted) {
         NodeId leader = host.log().status().leader();
         if (leader == null) {
-            return answer(later("the cluster has no leader at this moment, so it cannot take a node in"));
+            return answer(later("the cluster currently has no leader, so it cannot admit a node"));
         }
         byte[] relayed = FORMAT.write(out -> {
             out.writeBoolean(trusted);
@@ -87,7 +89,7 @@ public final class JoinRequests {
         return leader.equals(host.self()) ? relayed(relayed) : host.ask(leader, RELAY, relayed);
     }
 
-    /** Answers {@link #RELAY} of a member. */
+    /** Handles {@link #RELAY} from a member. */
     public CompletionStage<byte[]> relayed(byte[] message) {
         Question asked =
                 FORMAT.read(message, in -> new Question(in.readBoolean(), ByteFormat.bytes(in), ByteFormat.bytes(in)));
@@ -135,31 +137,32 @@ public final class JoinRequests {
                 });
     }
 
-    /** What is wrong with a proof, or null. */
+    /** Returns the reason why a proof is invalid, or null if it is valid. */
     private @Nullable String unproven(@Nullable Row row, Hello.Proven proven, byte[] binding) {
         if (row == null) {
-            return "this cluster knows no such invitation: it expired long ago, or was never made here." + AGAIN;
+            return "this cluster knows no such invitation: it expired long ago or was issued by another " + "cluster."
+                    + AGAIN;
         }
         MembershipRows.Invitation invitation = invitation(row);
         Instant now = host.timers().now();
         if (!now.isBefore(invitation.expires())) {
             return "the invitation expired at " + invitation.expires() + ", "
-                    + ClockWatch.about(invitation.expires(), now)
-                    + " ago by the clock of node " + host.name() + ", which decides (" + now
-                    + "). If it was printed a moment ago, one of two clocks is wrong, this one or that of the member on which"
-                    + " it was printed: \"timedatectl\" shows them." + AGAIN;
+                    + ClockWatch.about(invitation.expires(), now) + " ago by the clock of node " + host.name()
+                    + ", which decides (" + now
+                    + "). If it was printed a moment ago, either this clock or that of the member that "
+                    + "printed it is wrong: \"timedatectl\" shows them." + AGAIN;
         }
         StoredInvite stored = new StoredInvite(invitation.id(), invitation.digest(), invitation.expires());
         return stored.accepts(proven.proof(), proven.question(), binding, now)
                 ? null
-                : "the token does not prove the invitation." + AGAIN;
+                : "the token does not match the invitation." + AGAIN;
     }
 
     private static MembershipRows.Invitation invitation(Row row) {
         return MembershipRows.Invitation.decode(row.key().substring(row.key().indexOf('/') + 1), row.value());
     }
 
-    /** What is wrong with an invitation, or null. */
+    /** Returns the reason why an invitation cannot be used, or null if it can. */
     private @Nullable String invitation(@Nullable Row row, NodeId asker, Hello.Proven proven, byte[] binding) {
         String unproven = unproven(row, proven, binding);
         if (unproven != null || row == null) {
@@ -168,7 +171,8 @@ public final class JoinRequests {
         MembershipRows.Invitation invitation = invitation(row);
         NodeId usedBy = invitation.usedBy();
         if (usedBy != null && !usedBy.equals(asker)) {
-            return "the invitation was used by node " + usedBy + " already, and each lets in one node." + AGAIN;
+            return "the invitation was used by node " + usedBy + " already, and an invitation admits only one node."
+                    + AGAIN;
         }
         return null;
     }
@@ -202,7 +206,7 @@ public final class JoinRequests {
     private Hello.Answer certified(Hello.Request request) {
         Row authority = host.tables().get(MembershipRows.TABLE, MembershipRows.CA);
         if (authority == null) {
-            return later("the cluster has no authority yet");
+            return later("the cluster has no certificate authority yet");
         }
         try {
             ClusterCa ca = ClusterCa.decode(authority.value());
@@ -220,25 +224,25 @@ public final class JoinRequests {
         }
     }
 
-    /** Answers {@link Compare#SUBJECT} of a guest. */
+    /** Handles {@link Compare#SUBJECT} from a joining node. */
     public CompletionStage<byte[]> compare(byte[] message, byte[] binding, boolean trusted) {
         Hello.Proven proven = Hello.Proven.decode(message);
         Compare.Question question = Compare.Question.decode(proven.question());
         Row row = MembershipRows.invitationRow(host.tables(), question.invitation());
         if (question.table().equals(MembershipRows.TABLE)) {
-            return Steps.refuse("the table \"" + MembershipRows.TABLE + "\" is the cluster's own");
+            return Steps.refuse("the table \"" + MembershipRows.TABLE + "\" is internal to the cluster");
         }
         String unproven = trusted ? null : unproven(row, proven, binding);
         if (unproven != null) {
             return Steps.refuse(unproven);
         }
-        // Beside the thread that applies the log: a question may be about a whole table.
+        // Run off the thread that applies the log, because a request may cover a whole table.
         return host.tables()
                 .barrier()
                 .thenApplyAsync(read -> Compare.encode(Compare.missing(question, host.tables())), host.files());
     }
 
-    /** Answers {@link #STANDING} of a guest. */
+    /** Handles {@link #STANDING} from a node that may not be a member. */
     public CompletionStage<byte[]> standing(byte[] message) {
         NodeId asker = MemberStanding.asker(message);
         return host.tables().barrier().thenApply(read -> {
@@ -255,20 +259,23 @@ public final class JoinRequests {
         });
     }
 
-    /** Answers {@link #CLUSTERED} of a guest that holds a certificate of the trust bundle. */
+    /** Handles {@link #CLUSTERED} from a node that holds a certificate from the trust bundle. */
     public CompletionStage<byte[]> clustered(boolean trusted) {
         return trusted
                 ? CompletableFuture.completedFuture(Gathering.answer(MembershipRows.clustered(host.tables())))
-                : Steps.refuse("this is told only to holders of a certificate of the trust bundle");
+                : Steps.refuse("this request needs a certificate from the trust bundle");
     }
 
-    /** Answers {@link #REMOVE}: a member asks for itself. */
+    /** Handles {@link #REMOVE}, with which a member requests its own removal. */
     public CompletionStage<byte[]> remove(NodeId from) {
         Peer peer = Verdicts.find(host.status().peers(), from);
         return removal.takeOut(from, peer == null ? from.value() : peer.name()).thenApply(done -> new byte[0]);
     }
 
-    /** Where a member of the log is now, as it said itself: the others could not reach it to let it say so in the log. */
+    /**
+     * Encodes a member's new address. The member reports it directly, because the others cannot reach it and it
+     * therefore cannot commit the change itself.
+     */
     public static byte[] moved(Hello.Member self) {
         return FORMAT.write(out -> {
             out.writeUTF(self.name());
@@ -277,7 +284,7 @@ public final class JoinRequests {
         });
     }
 
-    /** Answers {@link #MOVED}. */
+    /** Handles {@link #MOVED}. */
     public CompletionStage<byte[]> moved(NodeId from, byte[] where) {
         Instant until = host.timers().now().plus(ADMISSION);
         MembershipRows.Joining row = FORMAT.read(

@@ -21,9 +21,9 @@ import org.trestle.cluster.pki.NodeKey;
 import org.trestle.cluster.transport.PeerException;
 
 /**
- * The newcomer's side of joining. Until the journal says {@value #SWAPPED}, a node that ends in the middle is what it was
- * before when it starts again; from then on the cluster may count it as a member, so it goes on until it is one, or until
- * the cluster has confirmed that it is none.
+ * The joining node's side of a join. If the node crashes before the journal records {@value #SWAPPED}, it restarts in
+ * its previous state. After that point the cluster may count it as a member, so it continues until it is a member or
+ * the cluster has confirmed that it is not.
  */
 final class Joiner {
     static final String BEGUN = "begun";
@@ -35,7 +35,7 @@ final class Joiner {
     private static final Duration PAUSE = Duration.ofMillis(300);
     private static final Duration ADMISSION = Duration.ofSeconds(10);
 
-    /** A member counts its guests by the minute. */
+    /** The timeout for retrying a rejected connection. A member limits connections from non-members per minute. */
     private static final Duration MINUTE = Duration.ofSeconds(75);
 
     private static final Duration CROWDED = Duration.ofSeconds(2);
@@ -48,9 +48,9 @@ final class Joiner {
     private final Places places;
 
     /**
-     * What the operator typed.
+     * The arguments of the operator's join command.
      *
-     * @param heard whether the member has answered a question
+     * @param heard whether the member has answered at least one request
      */
     private record Order(
             NodeAddress member,
@@ -87,8 +87,8 @@ final class Joiner {
             return Steps.refuse(Failures.words(unreadable));
         }
         if (unfinished != null && unfinished.kind() == Journal.Kind.LEAVE) {
-            return Steps.refuse("this node is in the middle of leaving its cluster. Run \"xmpp cluster remove\" to the "
-                    + "end first.");
+            return Steps.refuse("this node is in the middle of leaving its cluster. Complete that first with \"xmpp "
+                    + "cluster remove\".");
         }
         boolean same = unfinished != null && facts(order).equals(unfinished.facts());
         if (unfinished != null && unfinished.done().equals(SWAPPED)) {
@@ -96,8 +96,7 @@ final class Joiner {
                     ? completion.finish(progress)
                     : Steps.refuse("this node is in the middle of joining another cluster, through "
                             + unfinished.facts().get(MEMBER)
-                            + ". Finish that with its token, or give it up with \"xmpp "
-                            + "cluster remove\".");
+                            + ". Finish that with its token, or cancel it with \"xmpp cluster remove\".");
         }
         String refusal = expelled ? null : refusal(order);
         if (refusal != null) {
@@ -112,7 +111,10 @@ final class Joiner {
                 same || (unfinished != null && order.leadsTo(unfinished.facts().get(AUTHORITY))));
     }
 
-    /** What is left of a join through {@code member} that is begun or done; null when there is none. */
+    /**
+     * Completes a join through {@code member} that is in progress or already finished. Returns null if there is no such
+     * join.
+     */
     @Nullable
     CompletionStage<Void> joinedThrough(NodeAddress member, Consumer<String> progress) throws IOException {
         Journal.Entry unfinished = journal.read();
@@ -149,8 +151,8 @@ final class Joiner {
         ClusterStatus status = host.status();
         boolean own = isMember(order) || order.member().equals(host.cluster());
         if (own && status.peers().size() <= 1) {
-            return "that is the cluster that this very node is. Run the command on the node that is to join, with the "
-                    + "address of this one.";
+            return "that address belongs to this node's own cluster. Run the command on the node that "
+                    + "is to join, with the address of this one.";
         }
         if (!own && status.clustered() && status.peers().size() > 1) {
             return "this node is a member of another cluster, with "
@@ -181,7 +183,7 @@ final class Joiner {
                 "join: compare",
                 "comparing this node's data with the cluster's",
                 () -> order.expelled()
-                        ? CompletableFuture.completedFuture(null) // what it has is an old copy of the cluster's
+                        ? CompletableFuture.completedFuture(null) // its data is only an old copy of the cluster's data
                         : compare(order));
         steps.then(
                 "join: hello",
@@ -199,20 +201,19 @@ final class Joiner {
         return comparison.run(host.tables(), host.tableNames()).thenCompose(losses -> {
             if (!comparison.replaced().isEmpty()) {
                 order.progress()
-                        .accept(
-                                "accounts of the same names are in the cluster; the passwords that they have there count from now on: "
-                                        + String.join(", ", comparison.replaced()));
+                        .accept("the cluster has accounts with the same names; their passwords in the cluster apply "
+                                + "from now on: " + String.join(", ", comparison.replaced()));
             }
             if (losses.none()) {
                 return CompletableFuture.completedFuture(null);
             }
             if (order.dropData()) {
-                order.progress().accept("dropping what only this node has: " + losses);
+                order.progress().accept("dropping data that only this node has: " + losses);
                 return CompletableFuture.completedFuture(null);
             }
-            return Steps.refuse("this node has of its own, and the cluster lacks or has otherwise: " + losses
-                    + ". Joining would drop them. Add them to the cluster first, or repeat the command with --drop-data to "
-                    + "give them up.");
+            return Steps.refuse("this node has data that is missing or different in the cluster: " + losses
+                    + ". Joining would drop it. Add it to the cluster first, or repeat the command with "
+                    + "--drop-data to discard it.");
         });
     }
 
@@ -264,7 +265,10 @@ final class Joiner {
         }
     }
 
-    /** A member that has answered once lets this node in: when it turns it away later, too many came in that minute. */
+    /**
+     * Sends a request to the member. A member that has answered once accepts this node's credential, so a later
+     * rejection is caused by its per-minute rate limit and is retried.
+     */
     private CompletionStage<byte[]> ask(Order order, String subject, byte[] question) {
         AtomicBoolean waiting = new AtomicBoolean();
         return Steps.retry(
@@ -277,7 +281,7 @@ final class Joiner {
                                     && failure instanceof PeerException peer
                                     && peer.kind() == PeerException.Kind.UNREACHABLE;
                             if (again && waiting.compareAndSet(false, true)) {
-                                order.progress().accept("waiting until " + order.member() + " takes more questions");
+                                order.progress().accept("waiting until " + order.member() + " accepts more requests");
                             }
                             return again;
                         })

@@ -10,29 +10,29 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * The one file that says which procedure this node is in the middle of, and how far it came. It holds no secret: what a
- * later step needs of those is beside the log.
+ * The file that records which membership procedure is in progress on this node and its last completed step. It contains
+ * no secrets; those that later steps need are stored next to the Raft log.
  */
 public final class Journal {
 
-    /** What a node can be in the middle of. */
+    /** The procedures that can be in progress. */
     public enum Kind {
         JOIN,
         LEAVE
     }
 
     /**
-     * How far a procedure came: everything up to and including {@code done} is on disk.
+     * The progress of a procedure. All steps up to and including {@code done} are durable.
      *
-     * @param done the name of the last finished step
-     * @param facts what later steps need
+     * @param done the name of the last completed step
+     * @param facts values that later steps need
      */
     public record Entry(Kind kind, String done, Map<String, String> facts) {
         public Entry {
             facts = Map.copyOf(facts);
         }
 
-        /** The same procedure, one step further. */
+        /** Returns the same procedure with {@code step} completed. */
         public Entry after(String step) {
             return new Entry(kind, step, facts);
         }
@@ -54,7 +54,7 @@ public final class Journal {
         }
         String[] lines = Files.readString(file).split("\n", -1);
         if (lines.length < 4 || !lines[0].equals(FORMAT)) {
-            throw new IOException(file + " is not a journal of this version; move it away to give the procedure up");
+            throw new IOException(file + " is not a journal of this version; move it away to abandon the procedure");
         }
         Map<String, String> facts = new TreeMap<>();
         for (int i = 3; i < lines.length && !lines[i].isEmpty(); i++) {
@@ -64,7 +64,7 @@ public final class Journal {
         return new Entry(Kind.valueOf(lines[1]), lines[2], facts);
     }
 
-    /** Puts {@code entry} on disk before it returns. */
+    /** Writes {@code entry} durably before returning. */
     public void write(Entry entry) throws IOException {
         StringBuilder text = new StringBuilder(FORMAT)
                 .append('\n')
@@ -74,14 +74,15 @@ public final class Journal {
                 .append('\n');
         new TreeMap<>(entry.facts()).forEach((name, value) -> {
             if (name.indexOf(' ') >= 0 || value.indexOf('\n') >= 0) {
-                throw new IllegalArgumentException("a fact is one word and one line: " + name);
+                throw new IllegalArgumentException(
+                        "a name must not contain spaces, and a value must be one line: " + name);
             }
             text.append(name).append(' ').append(value).append('\n');
         });
         Durable.write(file, text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The procedure is finished, or undone. */
+    /** Deletes the journal after the procedure has been completed or rolled back. */
     public void clear() throws IOException {
         if (Files.exists(file)) {
             Durable.delete(file);

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 
-/** Has a member take this node out. */
+/** Asks a member to remove this node from the cluster. */
 final class LeaveNotice {
     private final Host host;
     private final StandingQuestion standingQuestion;
@@ -18,8 +18,9 @@ final class LeaveNotice {
     }
 
     /**
-     * Asks {@code members} one after the other until one has done it. An answer that got lost looks like a refusal, since
-     * whoever took this node out does not listen to it any more: so whether it is done is asked as a guest.
+     * Tries {@code members} in turn until one has removed this node. A lost response looks like a refusal, because a
+     * member no longer accepts requests from a node that it has removed. On failure, this node therefore checks its
+     * status as a non-member.
      */
     CompletionStage<Void> say(Collection<NodeId> members) {
         CompletionStage<byte[]> told = CompletableFuture.failedFuture(new MembershipException("no member is known"));

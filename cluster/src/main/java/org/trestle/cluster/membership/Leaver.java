@@ -24,9 +24,9 @@ import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
 
 /**
- * Leaving: another member takes this node out, then this node drops its log and begins anew, alone, with a copy of the
- * tables. Until the others have confirmed, a node that ends in the middle is still a member; from then on it never uses
- * that identity again.
+ * Leaves a cluster. Another member removes this node; then this node discards its log and restarts stand-alone with a
+ * copy of the tables. If the node crashes before the others have confirmed the removal, it is still a member. After the
+ * confirmation it never uses that identity again.
  */
 final class Leaver {
     private static final Logger LOG = LoggerFactory.getLogger(Leaver.class);
@@ -57,20 +57,23 @@ final class Leaver {
     }
 
     /**
-     * How to leave.
+     * The options for leaving.
      *
-     * @param force also when two voters remain, and also when nobody can be told
-     * @param resumed begun before this node was started anew: what was allowed then is allowed now
-     * @param silence makes this node serve nobody
+     * @param force leave even if only two voters would remain or no member can be notified
+     * @param resumed whether leaving began before this node restarted; the checks that passed then are not repeated
+     * @param silence makes this node refuse connections
      */
     record Wish(boolean force, boolean resumed, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {}
 
-    /** What an earlier run of this node began, and the others have not confirmed; it serves nobody since then. */
+    /**
+     * Returns the options for resuming a leave that began before a restart and that the others have not confirmed. The
+     * node has refused connections since then.
+     */
     Wish again(Journal.Entry unfinished, Consumer<String> progress) {
         return new Wish(unfinished.facts().containsKey(FORCED), true, Leaver::nothing, progress);
     }
 
-    /** @param expelled the others have taken this node out already */
+    /** @param expelled whether the others have already removed this node */
     CompletionStage<Void> leave(Wish wish, boolean expelled) {
         Consumer<String> progress = wish.progress();
         Journal.Entry unfinished;
@@ -98,12 +101,12 @@ final class Leaver {
         }
         boolean silent = expelled || host.others().isEmpty() || lost;
         if (lost) {
-            progress.accept("leaving without telling the others: if one of them comes back, run \"xmpp cluster remove "
-                    + host.self() + "\" there");
+            progress.accept("leaving without notifying the other members: if one of them comes back, run \"xmpp "
+                    + "cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = wish.force() ? Map.of(FORCED, "yes") : Map.of();
-        // Ended after the copy was kept: the others may have let this node go since, and its log alone says nothing any
-        // more.
+        // The node crashed after saving the copy. The others may have removed it since then, so its log alone is no
+        // longer reliable.
         boolean kept = unfinished != null && unfinished.kind() == Journal.Kind.LEAVE && status.role() == Role.NO_QUORUM;
         return new Steps(host.files(), crashes, progress)
                 .then(
@@ -127,13 +130,16 @@ final class Leaver {
                 .thenCompose(told -> restart(progress));
     }
 
-    /** Without a quorum a node has applied only what it was told in time, and after a start hardly anything. */
+    /**
+     * Recovers the state from the local log. Without a quorum, a node has applied only the entries that it knew to be
+     * committed, which is almost none after a restart.
+     */
     private CompletionStage<Void> salvage(Consumer<String> progress) {
-        progress.accept("reading all that lies on this node's disk");
+        progress.accept("reading all data on this node's disk");
         return host.salvage()
                 .exceptionallyCompose(failure -> host.stop()
                         .thenCompose(stopped -> host.start(LogEngine.Start.RESUME))
-                        .thenCompose(open -> Steps.refuse("this node's log cannot be read without the others ("
+                        .thenCompose(open -> Steps.refuse("this node's log cannot be read without the other members ("
                                 + Failures.words(failure) + "); nothing was changed, and the log is as it was")));
     }
 
@@ -155,11 +161,11 @@ final class Leaver {
         boolean other = status.leader() != null && !status.leader().equals(host.self());
         return other
                 ? nothing()
-                : CompletableFuture.failedFuture(new IllegalStateException("no other node has taken the lead yet"));
+                : CompletableFuture.failedFuture(new IllegalStateException("no other node has become the leader yet"));
     }
 
     private CompletionStage<Void> tell(Consumer<String> progress) {
-        progress.accept("telling the others that this node leaves");
+        progress.accept("notifying the other members that this node is leaving");
         return Steps.retry(host.timers(), PAUSE, PATIENCE, this::tellOnce, failure -> true);
     }
 
@@ -172,7 +178,7 @@ final class Leaver {
         return leaveNotice.say(order);
     }
 
-    /** From the others' confirmation to the new membership. */
+    /** Runs the steps from the others' confirmation to the start of the new membership. */
     CompletionStage<Void> restart(Consumer<String> progress) {
         return new Steps(host.files(), crashes, progress)
                 .then("leave: stop", "dropping the cluster's data", host::stop)
@@ -186,7 +192,10 @@ final class Leaver {
                 .thenCompose(open -> unload(progress));
     }
 
-    /** What can be done of it before anything is open, when the node starts. */
+    /**
+     * Creates the new membership and swaps the directories. This needs nothing to be open, so it can also run at
+     * startup.
+     */
     static void exchange(Places places, Instant now, SecureRandom random, CrashPoint crashes) throws IOException {
         if (Files.exists(places.left) && Files.exists(places.present)) {
             return; // both renames are done
@@ -195,7 +204,7 @@ final class Leaver {
         places.swap(places.left, crashes);
     }
 
-    /** From the first moment of the new membership to the end. */
+    /** Runs the remaining steps after the new membership has started. */
     CompletionStage<Void> unload(Consumer<String> progress) {
         return new Steps(host.files(), crashes, progress)
                 .then("leave: serve", "", () -> host.serving(SERVING))
@@ -217,7 +226,7 @@ final class Leaver {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** The unfinished procedure, when it is one of leaving. */
+    /** Returns whether the journal entry belongs to an unfinished leave. */
     static boolean isLeaving(Journal.@Nullable Entry entry) {
         return entry != null && entry.kind() == Journal.Kind.LEAVE;
     }

@@ -6,17 +6,19 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** How a node that is no member, or no longer one, asks a member. */
+/** Sends requests to a member on behalf of a node that is not, or is no longer, a member. */
 public interface MemberQueries {
 
     /**
-     * Connects to {@code member}, which must show a certificate of the authority with that fingerprint, and asks.
+     * Connects to {@code member}, which must present a certificate from the CA with the given fingerprint, and sends a
+     * request.
      *
-     * @param question makes the body from what ties it to this connection, the SHA-256 of the member's certificate
+     * @param question builds the request body from the channel binding, which is the SHA-256 of the member's
+     *     certificate
      */
     CompletionStage<byte[]> ask(NodeAddress member, String authority, String subject, UnaryOperator<byte[]> question);
 
-    /** Connects to {@code member}, which must show a certificate of the bundle as this node does, and asks. */
+    /** Connects to {@code member} and sends a request. Both nodes must present a certificate from the trust bundle. */
     CompletionStage<byte[]> askTrusted(
             NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] question);
 }

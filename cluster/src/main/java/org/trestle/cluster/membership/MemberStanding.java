@@ -6,26 +6,26 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What a node is to the cluster that it asks.
+ * The membership status that a cluster reports for a node.
  *
- * @param removed when it was removed, null unless it was
- * @param by at which node
+ * @param removed the time of the node's removal; null if it was not removed
+ * @param by the node on which the removal was performed
  */
 public record MemberStanding(
         boolean member, @Nullable Instant removed, @Nullable NodeId by) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** It belongs here, or is on its way in. */
+    /** The node is a member or is joining. */
     public static final MemberStanding MEMBER = new MemberStanding(true, null, null);
 
-    /** The cluster does not know it. */
+    /** The cluster does not know the node. */
     public static final MemberStanding UNKNOWN = new MemberStanding(false, null, null);
 
     static MemberStanding removed(Instant at, NodeId by) {
         return new MemberStanding(false, at, by);
     }
 
-    /** The question of {@code asker}. */
+    /** Encodes the status request of {@code asker}. */
     public static byte[] question(NodeId asker) {
         return FORMAT.write(out -> out.writeUTF(asker.value()));
     }
@@ -52,13 +52,13 @@ public record MemberStanding(
         });
     }
 
-    /** What the operator of a node that is no member any more must know. */
+    /** Returns the notice for the operator of a node that is no longer a member. */
     public String notice() {
         String what = removed == null
                 ? "the cluster does not know this node any more"
                 : "this node was removed from the cluster at " + removed + " (on node " + by + ")";
-        return what
-                + ". It serves nobody. To come back, print a token on a member with \"xmpp cluster invite\" and run "
-                + "\"xmpp cluster join <address> <token>\" here; to run it alone, \"xmpp cluster remove\".";
+        return what + ". It refuses connections. To rejoin, print a token on a member with \"xmpp cluster "
+                + "invite\" and run \"xmpp cluster join <address> <token>\" here; to make it "
+                + "stand-alone, run \"xmpp cluster remove\".";
     }
 }

@@ -27,15 +27,18 @@ import org.trestle.cluster.api.Role;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.StoredInvite;
 
-/** The operator's commands, one at a time on a node, each failure in words. */
+/**
+ * Implements the operator's membership commands. A node runs one at a time, and every failure carries a message for the
+ * operator.
+ */
 public final class MembershipCommands implements Membership {
-    /** By the name that operators know from the log. */
+    /** The logger keeps the name that operators know from existing logs. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Commands");
 
-    /** An invitation is valid this long at most: it is a key to the cluster. */
+    /** The maximum validity of an invitation, which is limited because an invitation grants access to the cluster. */
     public static final Duration LONGEST_VALIDITY = Duration.ofDays(7);
 
-    /** Invitations that are open at the same time. */
+    /** The maximum number of invitations that are open at the same time. */
     public static final int MOST_INVITATIONS = 100;
 
     private static final Duration PATIENCE = Duration.ofSeconds(4);
@@ -119,7 +122,8 @@ public final class MembershipCommands implements Membership {
             if (invited != null) {
                 return joiner.join(member, invited, dropData, expelled(), progress);
             }
-            // Its certificate may be another one by now: what is begun, or done, needs no credential any more.
+            // The node's certificate may have changed by now, but a join that is in progress or finished needs no
+            // credential.
             CompletionStage<Void> begun = expelled() ? null : joiner.joinedThrough(member, progress);
             return begun != null ? begun : joiner.join(member, trust.joinCredential(), dropData, expelled(), progress);
         });
@@ -134,7 +138,7 @@ public final class MembershipCommands implements Membership {
         List<NodeAddress> others = new ArrayList<>(nodes);
         if (!others.removeIf(host.cluster()::equals)) {
             return Steps.refuse(
-                    "this node is at " + host.cluster() + " (trestle.node.address), which is none of " + nodes);
+                    "this node's address is " + host.cluster() + " (trestle.node.address), which is none of " + nodes);
         }
         CompletionStage<Gathering> asked;
         try {
@@ -147,13 +151,13 @@ public final class MembershipCommands implements Membership {
                 return join(found.member(), "", false, progress);
             }
             if (!found.silent().isEmpty()) {
-                return Steps.refuse("a cluster is begun only when all of its nodes have said that they are new: "
+                return Steps.refuse("a cluster is created only when all of its nodes have confirmed that they are new: "
                         + String.join("; ", found.silent()));
             }
             return nodes.get(0).equals(host.cluster())
                     ? initialize(progress)
                     : Steps.refuse("all of these nodes are new; " + nodes.get(0)
-                            + " is to begin the cluster. Try again then.");
+                            + " must create the cluster. Try again when it has.");
         }));
     }
 
@@ -168,15 +172,16 @@ public final class MembershipCommands implements Membership {
             if (!joining) {
                 return leaving(new Leaver.Wish(force, false, silence, progress));
             }
-            progress.accept("giving up joining");
+            progress.accept("cancelling the join");
             return completion
                     .giveUp(progress)
                     .exceptionallyCompose(failure -> force
                             ? completion.back(progress)
-                            : Steps.refuse("no member confirmed that it forgets this node (" + Failures.words(failure)
-                                    + "). Try again when they can be reached; or repeat the command with --force, and run "
-                                    + "\"xmpp cluster remove " + host.self()
-                                    + "\" on a member if there still is one."));
+                            : Steps.refuse(
+                                    "no member confirmed that it has removed this node (" + Failures.words(failure)
+                                            + "). Try again when the members can be reached; or repeat the command with --force, "
+                                            + "and run \"xmpp cluster remove " + host.self()
+                                            + "\" on a member if there still is one."));
         });
     }
 
@@ -190,7 +195,7 @@ public final class MembershipCommands implements Membership {
     private CompletionStage<Void> leaving(Leaver.Wish wish) {
         CompletableFuture<Void> known = new CompletableFuture<>();
         if (host.status().role() == Role.NO_QUORUM && !expelled()) {
-            // Whichever comes first: that it serves, that it is no member any more, or the end of patience.
+            // Wait until the node accepts connections, learns that it was removed, or times out.
             settled().whenComplete((asked, late) -> known.complete(null));
             learnStanding().thenAccept(expelled -> {
                 if (expelled) {
@@ -203,7 +208,10 @@ public final class MembershipCommands implements Membership {
         return known.thenComposeAsync(ready -> leaver.leave(wish, expelled()), host.files());
     }
 
-    /** A node that started a moment ago may not have heard the others yet: that is no reason to refuse, or to give up. */
+    /**
+     * Waits briefly for a quorum. A node that has just started may not have heard from the others yet, which is no
+     * reason to refuse or abandon a command.
+     */
     private CompletionStage<Void> settled() {
         return host.status().role() == Role.NO_QUORUM && !expelled()
                 ? host.serving(PATIENCE).handleAsync((serves, late) -> null, host.files())
@@ -219,8 +227,8 @@ public final class MembershipCommands implements Membership {
         }
         if (status.role() == Role.NO_QUORUM) {
             return Steps.refuse("this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
-                    + " voters are up), and without one nobody can be removed. Bring another node back first; \"xmpp cluster "
-                    + "status\" says what to do when the others are lost for good.");
+                    + " voters are up), and no node can be removed without one. Bring another node back "
+                    + "first; \"xmpp cluster status\" says what to do if the others are permanently lost.");
         }
         String refusal = Verdicts.remove(status.peers(), node, force);
         if (refusal != null) {
@@ -249,32 +257,29 @@ public final class MembershipCommands implements Membership {
         return inWords(trust.install(bundle));
     }
 
-    /**
-     * Goes on with what this node, when it was last started, left unfinished; called once the present membership is
-     * open.
-     */
+    /** Resumes a procedure that was interrupted before the restart. Called once the current membership is open. */
     public CompletionStage<Void> resume() {
         resuming = alone(() -> {
             Journal.Entry unfinished = new Journal(host.data()).read();
-            Consumer<String> progress = words -> LOG.info("going on: {}", words);
+            Consumer<String> progress = words -> LOG.info("resuming: {}", words);
             if (unfinished == null) {
                 return CompletableFuture.completedFuture(null);
             }
             if (unfinished.kind() == Journal.Kind.JOIN && unfinished.done().equals(Joiner.SWAPPED)) {
-                LOG.info("joining a cluster was interrupted, going on with it");
+                LOG.info("joining a cluster was interrupted; resuming it");
                 return completion.finish(progress);
             }
             if (Leaver.isLeaving(unfinished) && unfinished.done().equals(Leaver.BEGUN)) {
-                LOG.info("leaving the cluster was interrupted before the others confirmed it, going on with it");
+                LOG.info("leaving the cluster was interrupted before the other members confirmed it; resuming it");
                 return leaving(leaver.again(unfinished, progress))
                         .whenComplete((done, failure) -> host.notice(
                                 failure == null
                                         ? null
-                                        : "this node is in the middle of leaving its cluster, and could not go on: "
+                                        : "this node is in the middle of leaving its cluster, and could not continue: "
                                                 + Failures.words(failure)));
             }
             if (Leaver.isLeaving(unfinished)) {
-                LOG.info("leaving the cluster was interrupted, going on with it");
+                LOG.info("leaving the cluster was interrupted; resuming it");
                 return leaver.unload(progress);
             }
             return CompletableFuture.completedFuture(null);
@@ -282,7 +287,10 @@ public final class MembershipCommands implements Membership {
         return resuming;
     }
 
-    /** Asks the others what this node still is, when it has lost them; completes with true when it is no member. */
+    /**
+     * Queries this node's membership status after it has lost contact with the others. Completes with true if it is no
+     * longer a member.
+     */
     public CompletionStage<Boolean> checkStanding() {
         if (busy.get() || expelled()) {
             return CompletableFuture.completedFuture(expelled());
@@ -313,14 +321,13 @@ public final class MembershipCommands implements Membership {
     }
 
     private CompletionStage<Void> alone(Procedure procedure) {
-        // An operator who repeats a command right after a start waits for what the node goes on with by itself.
+        // A command that is repeated right after a restart waits for the procedure that the node resumes by itself.
         return resuming.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
     }
 
     private CompletionStage<Void> begin(Procedure procedure) {
         if (!busy.compareAndSet(false, true)) {
-            return Steps.refuse(
-                    "another change of the membership is going on at this node; try again when it is done.");
+            return Steps.refuse("another membership change is in progress on this node; try again when it is done.");
         }
         CompletionStage<Void> running = CompletableFuture.completedFuture("")
                 .thenComposeAsync(
@@ -340,7 +347,7 @@ public final class MembershipCommands implements Membership {
         }));
     }
 
-    /** Whatever went wrong, as the operator reads it. */
+    /** Converts any failure into a message for the operator. */
     private static <T> CompletionStage<T> inWords(CompletionStage<T> stage) {
         Supplier<String> lost = () -> "the cluster has no quorum at this moment, so nothing can be changed";
         return stage.exceptionallyCompose(failure -> {

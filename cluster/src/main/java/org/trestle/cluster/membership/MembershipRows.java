@@ -13,8 +13,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The rows of the replicated table {@value #TABLE}: what the members agree on about their cluster. They belong to one
- * cluster and never move to another.
+ * The rows of the replicated table {@value #TABLE}, which holds the cluster's membership metadata. These rows belong to
+ * one cluster and are never copied to another.
  */
 public final class MembershipRows {
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -22,10 +22,10 @@ public final class MembershipRows {
     /** The table's name. */
     public static final String TABLE = "cluster";
 
-    /** Key of the cluster's CA, with its private key, so that every member can admit nodes. */
+    /** The key of the cluster's CA, including its private key, so that every member can admit nodes. */
     public static final String CA = "ca";
 
-    /** Key of the mark that an operator made this node a cluster. */
+    /** The key of the flag that records that an operator initialized the cluster. */
     public static final String CLUSTERED = "clustered";
 
     /** Key of the bundle of certificates whose holders may join without a token. */
@@ -36,10 +36,10 @@ public final class MembershipRows {
     private static final String REMOVED = "removed/";
 
     /**
-     * An invitation, without its secret.
+     * An invitation without its secret.
      *
-     * @param digest SHA-256 of the secret, in hexadecimal
-     * @param usedBy the one node that may join with it, once a node began to
+     * @param digest the SHA-256 of the secret in hexadecimal
+     * @param usedBy the only node that may join with it, once that node has started joining
      */
     public record Invitation(
             String id,
@@ -75,9 +75,9 @@ public final class MembershipRows {
     }
 
     /**
-     * A node that was admitted: from here on the members listen to it, whether it votes already or not.
+     * A node that has been admitted. Members accept its connections even before it is a voter.
      *
-     * @param until when the members forget it unless it became a member
+     * @param until the time at which the admission lapses unless the node has become a member
      */
     public record Joining(NodeId id, String name, NodeAddress cluster, NodeAddress client, Instant until) {
         byte[] encode() {
@@ -102,9 +102,9 @@ public final class MembershipRows {
     }
 
     /**
-     * A node that is a member no more, kept so that it can be told when it comes back.
+     * A former member, recorded so that it can be informed if it returns.
      *
-     * @param by the node at which it was removed
+     * @param by the node on which the removal was performed
      */
     public record Removed(NodeId id, String name, Instant at, NodeId by) {
         byte[] encode() {
@@ -146,7 +146,7 @@ public final class MembershipRows {
         return tables.get(TABLE, invitationKey(id));
     }
 
-    /** All invitations that are kept. */
+    /** Returns all stored invitations. */
     public static List<Invitation> invitations(Tables tables) {
         List<Invitation> found = new ArrayList<>();
         for (Row row : tables.rows(TABLE)) {
@@ -157,7 +157,7 @@ public final class MembershipRows {
         return found;
     }
 
-    /** All nodes that were admitted and did not finish yet. */
+    /** Returns all nodes that were admitted and have not finished joining. */
     public static List<Joining> joining(Tables tables) {
         List<Joining> found = new ArrayList<>();
         for (Row row : tables.rows(TABLE)) {
@@ -168,7 +168,7 @@ public final class MembershipRows {
         return found;
     }
 
-    /** Drops what was noted of a node on its way in; an empty change when nothing was. */
+    /** Returns the change that deletes a node's admission row, or an empty change if it has none. */
     public static Change settled(Tables tables, NodeId node) {
         Row row = tables.get(TABLE, joiningKey(node));
         return row == null
@@ -176,7 +176,7 @@ public final class MembershipRows {
                 : Change.of().delete(TABLE, row.key(), row.version()).build();
     }
 
-    /** All nodes that were removed and are remembered, the latest first. */
+    /** Returns the recorded removals, most recent first. */
     public static List<Removed> removed(Tables tables) {
         List<Removed> found = new ArrayList<>();
         for (Row row : tables.rows(TABLE)) {
@@ -188,7 +188,7 @@ public final class MembershipRows {
         return found;
     }
 
-    /** When and where a node was removed, or null when nothing is known of that. */
+    /** Returns when and where a node was removed, or null if no removal is recorded. */
     public static @Nullable Removed removed(Tables tables, NodeId node) {
         Row row = tables.get(TABLE, removedKey(node));
         return row == null ? null : Removed.decode(node, row.value());

@@ -1,6 +1,6 @@
 package org.trestle.cluster.membership;
 
-/** The same question may be answered otherwise in a moment. */
+/** Signals a temporary failure; a retry may succeed. */
 final class NotYet extends Exception {
     private static final long serialVersionUID = 1L;
 

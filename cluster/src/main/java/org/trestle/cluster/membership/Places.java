@@ -11,16 +11,16 @@ import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 
 /**
- * The directories of a node's memberships: the present one, the one being prepared, and the one that is being given up.
- * Each exchange is two renames, and what a crash between them left is told by which of the three exist.
+ * The directories of a node's memberships: the current one, the one being prepared, and the one being discarded. A swap
+ * consists of two renames. After a crash between them, the set of existing directories shows how far the swap got.
  */
 public final class Places {
     private static final String FOUNDER = "founder.pem";
 
-    /** The present membership: identity, log, members. */
+    /** The current membership: identity, log and member list. */
     public final Path present;
 
-    /** A membership in preparation. */
+    /** The membership that is being prepared. */
     public final Path next;
 
     /** The membership before a join, kept until the join is finished. */
@@ -29,7 +29,7 @@ public final class Places {
     /** The membership in a cluster that this node left. */
     public final Path left;
 
-    /** A copy of the present membership's log, to be read without the others. */
+    /** A copy of the current membership's log, for reading it without a quorum. */
     public final Path copy;
 
     public Places(Path data) {
@@ -40,7 +40,7 @@ public final class Places {
         copy = data.resolve("cluster.copy");
     }
 
-    /** Makes the identity of a stand-alone node with an authority of its own; a complete one stays. */
+    /** Creates the identity of a stand-alone node with its own CA. An existing complete identity is kept. */
     public static void found(Path directory, Instant now, SecureRandom random) throws IOException {
         if (NodeIdentity.present(directory)) {
             return;
@@ -52,26 +52,29 @@ public final class Places {
     }
 
     /**
-     * Whether the present membership was founded here and its authority is not known to be in the log yet: only then
-     * may a missing log be a new one.
+     * Returns whether the current membership was bootstrapped here and its CA is not yet known to be in the log. Only
+     * then may a missing log be treated as a new log.
      */
     public boolean founding() {
         return Files.exists(present.resolve(FOUNDER));
     }
 
-    /** The authority that {@link #found} made. */
+    /** Returns the CA that {@link #found} created. */
     public byte[] founder() throws IOException {
         return Files.readAllBytes(present.resolve(FOUNDER));
     }
 
-    /** The authority is in the log now. */
+    /** Deletes the local copy of the CA once the CA is in the log. */
     public void founded() throws IOException {
         if (founding()) {
             Durable.delete(present.resolve(FOUNDER));
         }
     }
 
-    /** {@link #present} becomes {@code aside}, {@link #next} becomes present; goes on where an earlier call stopped. */
+    /**
+     * Renames {@link #present} to {@code aside} and {@link #next} to {@link #present}. Resumes where an interrupted
+     * call stopped.
+     */
     void swap(Path aside, CrashPoint crashes) throws IOException {
         if (Files.exists(present) && Files.exists(next)) {
             Durable.rename(present, aside);
@@ -82,7 +85,7 @@ public final class Places {
         }
     }
 
-    /** Undoes {@link #swap}, however far it came; {@link #next} is there again. */
+    /** Reverts a complete or partial {@link #swap} and restores {@link #next}. */
     void unswap(Path aside, CrashPoint crashes) throws IOException {
         if (!Files.exists(aside)) {
             return;

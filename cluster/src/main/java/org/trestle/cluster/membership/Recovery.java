@@ -12,13 +12,13 @@ import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.time.Timers;
 
-/** Puts the directories in order before anything is opened, after whatever the node was last in the middle of. */
+/** Repairs the membership directories at startup, before anything is opened, if a procedure was interrupted. */
 public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
     private Recovery() {}
 
-    /** Says how the membership in {@code data/cluster} is to begin, which is there when this returns. */
+    /** Ensures that {@code data/cluster} contains a membership, and returns the mode in which to start it. */
     public static LogEngine.Start prepare(Path data, Timers timers, SecureRandom random) throws IOException {
         Journal journal = new Journal(data);
         Places places = new Places(data);
@@ -45,10 +45,10 @@ public final class Recovery {
         if (unfinished.done().equals(JoinCompletion.UNDOING)) {
             Durable.deleteTree(places.next);
             journal.clear();
-            LOG.info("an attempt to join a cluster was undone");
+            LOG.info("an attempt to join a cluster was rolled back");
         } else {
-            LOG.info("joining a cluster was interrupted before this node was changed; to go on, run the same \"xmpp "
-                    + "cluster join\" again");
+            LOG.info("joining a cluster was interrupted before this node was changed; to continue, run "
+                    + "the same \"xmpp cluster join\" again");
         }
         return places.founding() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
     }
@@ -86,9 +86,9 @@ public final class Recovery {
 
     private static @Nullable String foreign(Path log) {
         return Files.exists(log)
-                ? log
-                        + " is there but the node's identity beside it is not. Restore node.id, node.key, node.crt and ca.crt "
-                        + "from a backup; or move the directory away to start with an empty node, and join again."
+                ? log + " exists, but the node's identity files next to it do not. Restore node.id, "
+                        + "node.key, node.crt and ca.crt from a backup; or move the directory away to start "
+                        + "with an empty node, and join again."
                 : null;
     }
 }

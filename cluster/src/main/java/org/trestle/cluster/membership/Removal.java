@@ -6,9 +6,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 
-/** Takes members out, the dead ones as the ones that leave. */
+/** Removes members, both failed ones and those that leave voluntarily. */
 final class Removal {
-    /** Removed nodes that are remembered; the oldest are forgotten first. */
+    /** The maximum number of recorded removals. The oldest are dropped first. */
     private static final int REMEMBERED = 64;
 
     private final Host host;
@@ -19,7 +19,10 @@ final class Removal {
         this.crashes = crashes;
     }
 
-    /** Takes a node out for good: of the log, of the state, and of those who may come. Repeatable at every point. */
+    /**
+     * Permanently removes a node from the Raft configuration, the replicated state and the admitted nodes. It can be
+     * retried after an interruption at any step.
+     */
     CompletionStage<Void> takeOut(NodeId node, String name) {
         MembershipRows.Removed removed =
                 new MembershipRows.Removed(node, name, host.timers().now(), host.self());
@@ -40,7 +43,7 @@ final class Removal {
                 .end();
     }
 
-    /** Whether the log's configuration has the node. */
+    /** Returns whether the Raft configuration contains the node. */
     boolean inLog(NodeId node) {
         return host.log().status().members().stream().map(LogStatus.Member::id).anyMatch(node::equals);
     }

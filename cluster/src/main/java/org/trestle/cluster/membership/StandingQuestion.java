@@ -7,7 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Asks, as a guest, what this node still is to its cluster: members do not listen to those they removed. */
+/**
+ * Queries this node's membership status. It connects as a non-member, because members reject requests from nodes that
+ * they have removed.
+ */
 public final class StandingQuestion {
     private final Host host;
     private final MemberQueries guests;
@@ -17,7 +20,7 @@ public final class StandingQuestion {
         this.guests = guests;
     }
 
-    /** The answer of the first member that gives one; null when none does. */
+    /** Returns the response of the first member that answers, or null if none does. */
     public CompletionStage<@Nullable MemberStanding> ask() {
         List<Hello.Member> members = new ArrayList<>();
         try {
@@ -27,7 +30,7 @@ public final class StandingQuestion {
         }
         byte[] question = MemberStanding.question(host.self());
         CompletionStage<@Nullable MemberStanding> answer =
-                CompletableFuture.failedFuture(new IOException("nobody to ask"));
+                CompletableFuture.failedFuture(new IOException("no member to ask"));
         for (Hello.Member member : members) {
             if (!member.id().equals(host.self())) {
                 answer = answer.exceptionallyCompose(failure -> guests.ask(

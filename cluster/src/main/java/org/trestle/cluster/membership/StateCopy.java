@@ -18,19 +18,19 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * The tables that a node takes along when it leaves its cluster: all but what belongs to that cluster itself. In one file,
- * readable by its owner only, until they are in the log of the next membership.
+ * The copy of the tables that a node keeps when it leaves its cluster, excluding that cluster's own metadata. It is
+ * stored in one file, readable only by its owner, until it has been committed to the log of the next membership.
  */
 final class StateCopy {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** By the name that operators know from the log. */
+    /** The logger keeps the name that operators know from existing logs. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Carried");
 
     private static final int MAGIC = 0x54524331;
     private static final int CHUNK_ROWS = 1_000;
 
-    /** Half of what fits into one command; a row that is bigger goes alone. */
+    /** Half of the maximum command size. A larger row is committed on its own. */
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final Path file;
@@ -66,7 +66,7 @@ final class StateCopy {
         }
     }
 
-    /** Writes what was copied into {@code tables}, a bounded number of rows at a time. */
+    /** Commits the copied rows to {@code tables} in bounded batches. */
     CompletionStage<Void> unload(Tables tables) throws IOException {
         if (!present()) {
             return CompletableFuture.completedFuture(null);
@@ -85,7 +85,9 @@ final class StateCopy {
         });
     }
 
-    /** What is still to be read, a row ahead: whether it fits into a change is known before it is in there. */
+    /**
+     * Reads the remaining rows with one row of lookahead, so that a row's size is known before it is added to a change.
+     */
     private static final class Rest {
         private final DataInputStream in;
         private @Nullable Row next;

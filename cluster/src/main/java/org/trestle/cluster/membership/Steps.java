@@ -12,15 +12,15 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.time.Timers;
 
-/** Runs the steps of a procedure one after the other on the thread for files, telling the operator what begins. */
+/** Runs the steps of a procedure in sequence on the file I/O thread and reports their progress to the operator. */
 final class Steps {
 
-    /** One step; what it returns must complete before the next begins. */
+    /** An asynchronous step. The returned stage must complete before the next step begins. */
     interface Step {
         CompletionStage<?> run() throws IOException, MembershipException;
     }
 
-    /** A step that is done when it returns. */
+    /** A synchronous step. */
     interface Work {
         void run() throws IOException, MembershipException;
     }
@@ -36,7 +36,7 @@ final class Steps {
         this.progress = progress;
     }
 
-    /** Adds a step that changes something. {@code words} are shown as it begins, unless empty. */
+    /** Adds a step that changes state. {@code words} is shown when it begins, unless it is empty. */
     Steps then(String name, String words, Step step) {
         last = last.thenComposeAsync(
                 done -> {
@@ -66,8 +66,8 @@ final class Steps {
         try {
             return step.run();
         } catch (IOException failure) {
-            return CompletableFuture.failedFuture(new MembershipException(
-                    "the disk refused: " + failure.getMessage() + ". Nothing is lost; see to the disk and repeat."));
+            return CompletableFuture.failedFuture(new MembershipException("disk error: " + failure.getMessage()
+                    + ". Nothing is lost; fix the disk problem and repeat the command."));
         } catch (MembershipException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -77,14 +77,14 @@ final class Steps {
         return CompletableFuture.failedFuture(new MembershipException(words));
     }
 
-    /** Waits. */
+    /** Returns a stage that completes after the pause. */
     static CompletionStage<Void> pause(Timers timers, Duration pause) {
         CompletableFuture<Void> over = new CompletableFuture<>();
         timers.after(pause, () -> over.complete(null));
         return over;
     }
 
-    /** Tries again, after a pause, as long as {@code again} wants to and the deadline has not passed. */
+    /** Retries after a pause for as long as {@code again} accepts the failure and the timeout has not expired. */
     static <T> CompletionStage<T> retry(
             Timers timers,
             Duration pause,

@@ -18,9 +18,10 @@ import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
- * The way without tokens: one bundle of certificates, installed on the newcomer and on any member, whose holders let each
- * other in. What this node shows is whichever of its certificates is in the bundle: that of its services, as in the older
- * product, or the node's own. Any thread; answers from memory.
+ * Supports joining without tokens. The operator installs one certificate bundle on the joining node and on any member,
+ * and holders of those certificates admit each other. This node presents whichever of its certificates is in the
+ * bundle: its service certificate, as in Cisco Meeting Server, or its node certificate. Thread-safe; it reads only from
+ * memory.
  */
 public final class Trust implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Trust.class);
@@ -65,7 +66,7 @@ public final class Trust implements AutoCloseable {
         }
     }
 
-    /** How this node joins without a token. */
+    /** Returns the credential with which this node joins without a token. */
     JoinCredential joinCredential() throws MembershipException {
         TrustBundle trusted = bundle;
         if (trusted == null) {
@@ -77,13 +78,16 @@ public final class Trust implements AutoCloseable {
         if (own == null) {
             throw new MembershipException(
                     "none of this node's certificates is in the trust bundle, so the member would not "
-                            + "believe it. Add the certificate of \"xmpp certs\" of this node to the bundle, and install it again "
-                            + "on both.");
+                            + "trust it. Add this node's certificate from \"xmpp certs\" to the bundle, and "
+                            + "install the bundle again on both nodes.");
         }
         return new JoinCredential.Trusted(own, trusted);
     }
 
-    /** What this node shows to others of the bundle; null when it holds no certificate of it. */
+    /**
+     * Returns the credential that this node presents to other holders of the bundle, or null if the bundle contains
+     * none of its certificates.
+     */
     public @Nullable TlsCredential credential() {
         TrustBundle trusted = bundle;
         if (trusted == null) {

@@ -9,16 +9,16 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What a change of membership is allowed to do, and the words in which it is refused. Pure: looks at the members as one
- * node sees them, and returns null when there is nothing against it.
+ * Decides whether a membership change is allowed and words the refusals. The methods are pure functions of one node's
+ * view of the members, and return null if the change is allowed.
  */
 public final class Verdicts {
 
     private Verdicts() {}
 
     /**
-     * Whether {@code joiner} may become a voter. That there are two or four for a while is nothing against it: every way to
-     * three or five leads through them.
+     * Checks whether {@code joiner} may become a voter. Two or four voters are allowed, because a cluster cannot grow
+     * to three or five without passing through them.
      *
      * @param peers the members as the leader sees them
      */
@@ -29,13 +29,14 @@ public final class Verdicts {
         Peer holder = holder(peers, joiner, address);
         if (holder != null && holder.up()) {
             return "the address " + address + " belongs to " + named(holder) + ", which is up (last heard "
-                    + age(holder.lastHeard()) + " ago), so another node cannot join with it. Give this node an address "
-                    + "of its own, or, if it replaces that one, stop that one first and try again.";
+                    + age(holder.lastHeard())
+                    + " ago), so another node cannot join with it. Give this node its own address or, if "
+                    + "it replaces that node, stop that node first and try again.";
         }
         return null;
     }
 
-    /** Whether {@code self} may leave its cluster. */
+    /** Checks whether {@code self} may leave its cluster. */
     public static @Nullable String leave(List<Peer> peers, NodeId self, boolean force) {
         long remaining = voters(peers, self);
         if (remaining == 2 && !force) {
@@ -45,41 +46,45 @@ public final class Verdicts {
         return null;
     }
 
-    /** Whether {@code self} may leave a cluster whose majority it has lost, so that it can tell nobody. */
+    /** Checks whether {@code self} may leave a cluster while it has no quorum and cannot notify the other members. */
     public static @Nullable String leaveLost(NodeId self, boolean force) {
         return force
                 ? null
-                : "this node has lost its cluster, so it cannot tell the others that it leaves. Try again when they can be "
-                        + "reached. If they are lost for good, repeat the command with --force: this node keeps all that is "
-                        + "on its disk. If they are not, they keep waiting for this node after that, until you run \"xmpp "
-                        + "cluster remove " + self + "\" on one of them.";
+                : "this node has lost contact with its cluster, so it cannot notify the other members "
+                        + "that it is leaving. Try again when they can be reached. If they are permanently "
+                        + "lost, repeat the command with --force: this node keeps all data on its disk. If "
+                        + "they are not, they keep counting this node as a member until you run \"xmpp cluster "
+                        + "remove " + self + "\" on one of them.";
     }
 
-    /** Whether {@code node} may be taken out by somebody else. A node that is no member any more: nothing against it. */
+    /**
+     * Checks whether another member may remove {@code node}. Removing a node that is no longer a member is always
+     * allowed.
+     */
     public static @Nullable String remove(List<Peer> peers, NodeId node, boolean force) {
         Peer peer = find(peers, node);
         if (peer != null && peer.up() && !force) {
             return named(peer) + " is up (last heard " + age(peer.lastHeard())
-                    + " ago). To take it out in good order run "
-                    + "\"xmpp cluster remove\" on that node; to throw it out all the same, repeat the command with --force.";
+                    + " ago). To remove it gracefully, run \"xmpp cluster remove\" on that node; to remove "
+                    + "it anyway, repeat the command with --force.";
         }
         return null;
     }
 
-    /** The refusal for an id that is neither a member nor was one. */
+    /** Returns the refusal for an ID that belongs to no current or former member. */
     public static String unknown(List<Peer> peers, NodeId node) {
         return "no such node: " + node + ". The peers are: "
                 + peers.stream().map(Verdicts::listed).collect(Collectors.joining("; ")) + ".";
     }
 
-    /** What to say after a removal that left two voters; null otherwise. */
+    /** Returns the warning for a removal that leaves two voters, otherwise null. */
     public static @Nullable String warning(List<Peer> peers, NodeId gone) {
         return voters(peers, gone) == 2
                 ? "two voters remain: losing either stops the cluster. Join another node soon."
                 : null;
     }
 
-    /** The dead or living member of another id that has {@code address}; null when the address is free. */
+    /** Returns the other member, up or down, that has {@code address}, or null if the address is unused. */
     public static @Nullable Peer holder(List<Peer> peers, NodeId joiner, NodeAddress address) {
         for (Peer peer : peers) {
             if (peer.cluster().equals(address) && !peer.id().equals(joiner)) {
@@ -99,7 +104,7 @@ public final class Verdicts {
         return null;
     }
 
-    /** A member as messages call it. */
+    /** Formats a member for messages. */
     public static String named(Peer peer) {
         return "node " + peer.name() + " (" + peer.id() + ")";
     }
@@ -119,7 +124,7 @@ public final class Verdicts {
                 .count();
     }
 
-    /** An age as people read it: tenths of seconds, then minutes and hours. */
+    /** Formats an age in tenths of a second, minutes or hours. */
     public static String age(@Nullable Duration age) {
         if (age == null) {
             return "an unknown time";

@@ -1,7 +1,7 @@
 /**
- * Who is a member: how a node is invited, joins, leaves, is removed, and goes on after a crash in the middle of any of
- * these. Decides what is refused and in which words; moves no data itself. Imports `api`, `log`, `transport`, `time`,
- * `pki` and `state`.
+ * Cluster membership changes: how a node is invited, joins, leaves and is removed, and how it recovers from a crash
+ * during any of these. This package decides which changes are refused and with which message; it does not replicate
+ * data itself. It imports {@code api}, {@code log}, {@code transport}, {@code time}, {@code pki} and {@code state}.
  */
 @NullMarked
 package org.trestle.cluster.membership;

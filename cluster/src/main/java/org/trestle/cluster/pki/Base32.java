@@ -3,7 +3,10 @@ package org.trestle.cluster.pki;
 import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** RFC 4648 section 6 in lower case and without padding: one double click selects it, and case does not matter. */
+/**
+ * Base32 (RFC 4648 section 6) in lower case and without padding, so that a double click selects the whole text and case
+ * does not matter.
+ */
 final class Base32 {
     private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
 
@@ -28,7 +31,7 @@ final class Base32 {
         return text.toString();
     }
 
-    /** Null when a character is outside the alphabet or the text cannot be the encoding of whole bytes. */
+    /** Returns null if the text has a character outside the alphabet or does not encode whole bytes. */
     static byte @Nullable [] decode(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int buffer = 0;

@@ -16,7 +16,7 @@ public final class CertificateFingerprint {
         try {
             return HexFormat.of().formatHex(sha256().digest(certificate.getEncoded()));
         } catch (CertificateEncodingException impossible) {
-            throw new IllegalStateException("a certificate that was read before", impossible);
+            throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
         }
     }
 
@@ -24,7 +24,7 @@ public final class CertificateFingerprint {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every Java has SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
         }
     }
 }

@@ -33,11 +33,14 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.ClockWatch;
 import org.trestle.cluster.transport.NodeName;
 
-/** The profile of the cluster's certificates, RFC 5280: P-256 keys, the node's id as a URI, both TLS purposes. */
+/**
+ * The profile of the cluster's certificates (RFC 5280): P-256 keys, the node ID as a URI, and both TLS server and
+ * client authentication.
+ */
 final class CertificateProfile {
     static final Duration CA_LIFE = Duration.ofDays(20 * 365);
     static final Duration NODE_LIFE = Duration.ofDays(10 * 365);
-    /** Certificates begin this much before now, because nodes' clocks differ. */
+    /** Certificates are backdated by this much to tolerate clock skew between nodes. */
     static final Duration CLOCK_SKEW = ClockWatch.EARLY;
 
     private static final int URI_NAME = GeneralName.uniformResourceIdentifier;
@@ -51,7 +54,7 @@ final class CertificateProfile {
             generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
             return generator.generateKeyPair();
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java has P-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks P-256", impossible);
         }
     }
 
@@ -59,7 +62,7 @@ final class CertificateProfile {
         try {
             return new JcaContentSignerBuilder("SHA256withECDSA").build(key);
         } catch (OperatorCreationException impossible) {
-            throw new IllegalStateException("every Java has ECDSA", impossible);
+            throw new IllegalStateException("this Java runtime lacks ECDSA", impossible);
         }
     }
 
@@ -78,7 +81,7 @@ final class CertificateProfile {
             builder.addExtension(
                     Extension.subjectKeyIdentifier, false, extensions().createSubjectKeyIdentifier(keys.getPublic()));
         } catch (CertIOException impossible) {
-            throw new IllegalStateException("constant extensions", impossible);
+            throw new IllegalStateException("cannot encode the certificate extensions", impossible);
         }
         return built(builder, keys.getPrivate());
     }
@@ -101,7 +104,7 @@ final class CertificateProfile {
                     false,
                     extensions().createAuthorityKeyIdentifier(issuer.getPublicKey()));
         } catch (CertIOException impossible) {
-            throw new IllegalStateException("constant extensions", impossible);
+            throw new IllegalStateException("cannot encode the certificate extensions", impossible);
         }
         return built(builder, issuerKey);
     }
@@ -110,7 +113,7 @@ final class CertificateProfile {
         return new X500Name("CN=" + node.value());
     }
 
-    /** Whether {@code key} is the private half of the key in {@code certificate}. */
+    /** Returns whether {@code key} is the private key of {@code certificate}. */
     static boolean belong(PrivateKey key, X509Certificate certificate) {
         try {
             byte[] probe = new byte[32];
@@ -140,7 +143,7 @@ final class CertificateProfile {
         try {
             return Pem.certificate(builder.build(signer(key)).getEncoded(), "a new certificate");
         } catch (IOException impossible) {
-            throw new IllegalStateException("a certificate just made", impossible);
+            throw new IllegalStateException("cannot parse a newly created certificate", impossible);
         }
     }
 
@@ -148,7 +151,7 @@ final class CertificateProfile {
         try {
             return new JcaX509ExtensionUtils();
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java has SHA-1 for key identifiers", impossible);
+            throw new IllegalStateException("this Java runtime lacks SHA-1, which key identifiers need", impossible);
         }
     }
 

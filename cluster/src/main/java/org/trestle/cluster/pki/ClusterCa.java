@@ -16,9 +16,9 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * The authority that makes a machine a node of this cluster, and of no other. Its key lies in the replicated state, so
- * that every member can let others in. Certificates name a node by its id, never by an address: a node that moves keeps
- * its certificate.
+ * The certificate authority (CA) that certifies the nodes of one cluster. Its key is stored in the replicated state, so
+ * that every member can admit nodes. Certificates identify a node by its ID and never by its address, so a node keeps
+ * its certificate when it moves.
  */
 public final class ClusterCa {
     private final PrivateKey key;
@@ -29,27 +29,28 @@ public final class ClusterCa {
         this.certificate = certificate;
     }
 
-    /** A new authority, valid for twenty years from {@code now}. */
+    /** Creates a CA that is valid for twenty years from {@code now}. */
     public static ClusterCa create(Instant now) {
         KeyPair keys = CertificateProfile.keyPair();
-        // A name of its own: two authorities with one name would be confused by whatever looks issuers up by name.
+        // Each CA needs a unique name, because software that looks up issuers by name would confuse two CAs with the
+        // same name.
         byte[] digest = CertificateFingerprint.sha256().digest(keys.getPublic().getEncoded());
         String name = "Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6);
         return new ClusterCa(keys.getPrivate(), CertificateProfile.authority(keys, name, now));
     }
 
-    /** Reads what {@link #encode} wrote; fails when the key and the certificate do not belong together. */
+    /** Parses the output of {@link #encode}. Fails if the key does not match the certificate. */
     public static ClusterCa decode(byte[] pem) throws IOException {
-        String what = "the cluster's authority";
+        String what = "the cluster's CA";
         PrivateKey key = Pem.ecKey(Pem.text(pem), what);
         X509Certificate certificate = Pem.certificates(Pem.text(pem), what).get(0);
         if (!CertificateProfile.belong(key, certificate)) {
-            throw new IOException("the key and the certificate of the cluster's authority do not belong together");
+            throw new IOException("the key and the certificate of the cluster's CA do not belong together");
         }
         return new ClusterCa(key, certificate);
     }
 
-    /** Private key and certificate as PEM: a secret of the whole cluster. */
+    /** Returns the private key and the certificate as PEM. The result is a cluster-wide secret. */
     public byte[] encode() {
         return Pem.encode(Pem.object(key), Pem.object(certificate)).getBytes(StandardCharsets.US_ASCII);
     }
@@ -58,7 +59,7 @@ public final class ClusterCa {
         return certificate;
     }
 
-    /** The certificate alone, as PEM: what a joining node stores and believes. */
+    /** Returns only the certificate as PEM. A joining node stores it as its trust anchor. */
     public byte[] certificatePem() {
         return Pem.encode(Pem.object(certificate)).getBytes(StandardCharsets.US_ASCII);
     }
@@ -68,14 +69,15 @@ public final class ClusterCa {
         return CertificateFingerprint.of(certificate);
     }
 
-    /** Makes the holder of {@code publicKey} the node {@code node} for ten years. */
+    /** Issues a ten-year certificate that identifies the holder of {@code publicKey} as {@code node}. */
     public X509Certificate issue(NodeId node, PublicKey publicKey, Instant now) {
         return CertificateProfile.node(certificate, key, node, publicKey, now);
     }
 
     /**
-     * Makes the sender of {@code request} the node {@code node}; the result is PEM. Of the request (PKCS #10, PEM, see
-     * {@link NodeKey#request}) only the key is used, after the proof that the sender has its private half.
+     * Issues a PEM certificate that identifies the sender of {@code request} as {@code node}. Only the public key of
+     * the request (PKCS #10, PEM; see {@link NodeKey#request}) is used, after its signature has proved possession of
+     * the private key.
      */
     public byte[] issue(NodeId node, byte[] request, Instant now) throws IOException {
         PublicKey asked = provenKey(Pem.one(Pem.text(request), Pem.REQUEST, "the certificate request"));
@@ -89,7 +91,7 @@ public final class ClusterCa {
             JcaPKCS10CertificationRequest decoded = new JcaPKCS10CertificationRequest(request);
             asked = decoded.getPublicKey();
             proven = decoded.isSignatureValid(new JcaContentVerifierProviderBuilder().build(asked));
-        } catch (IOException // and unchecked: the decoder throws half a dozen kinds at malformed input
+        } catch (IOException // the decoder also throws several kinds of unchecked exceptions for malformed input
                 | OperatorCreationException
                 | PKCSException
                 | GeneralSecurityException

@@ -9,11 +9,11 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * An invitation as the operator copies it: {@code trestle-} and one word of 95 letters and digits. It proves the holder
- * to the cluster (the secret), and the cluster to the holder (the fingerprint of its authority).
+ * An invitation in the form that the operator copies: {@code trestle-} followed by 95 letters and digits. Its secret
+ * authenticates the holder to the cluster, and its CA fingerprint authenticates the cluster to the holder.
  */
 public final class InviteToken {
-    /** What every token begins with, so that a pasted one is recognised. */
+    /** The prefix of every token, which makes a pasted token recognizable. */
     public static final String PREFIX = "trestle-";
 
     private static final byte VERSION = 1;
@@ -34,7 +34,7 @@ public final class InviteToken {
         this.authority = authority;
     }
 
-    /** A new invitation to the cluster whose authority has this {@link ClusterCa#fingerprint}. */
+    /** Creates an invitation to the cluster whose CA has this {@link ClusterCa#fingerprint}. */
     public static InviteToken create(String authorityFingerprint, SecureRandom random) {
         byte[] id = new byte[ID_BYTES];
         byte[] secret = new byte[SECRET_BYTES];
@@ -43,7 +43,7 @@ public final class InviteToken {
         return new InviteToken(HexFormat.of().formatHex(id), secret, authorityFingerprint);
     }
 
-    /** Reads a token, with white space around it or not; the message of the exception is for the operator. */
+    /** Parses a token and ignores surrounding white space. The exception's message is meant for the operator. */
     public static InviteToken parse(String text) {
         String word = text.strip().toLowerCase(Locale.ROOT);
         if (!word.startsWith(PREFIX)) {
@@ -52,7 +52,7 @@ public final class InviteToken {
         }
         byte[] bytes = Base32.decode(word.substring(PREFIX.length()));
         if (bytes == null) {
-            throw damaged("it has a character that no token has, or lacks its end");
+            throw damaged("it contains an invalid character or is truncated");
         }
         if (bytes.length > 0 && bytes[0] != VERSION && sound(bytes)) {
             throw new IllegalArgumentException("the token was made by another release (format " + bytes[0]
@@ -93,17 +93,17 @@ public final class InviteToken {
         return Arrays.copyOf(CertificateFingerprint.sha256().digest(body), CHECK_BYTES);
     }
 
-    /** Which invitation this is; not a secret. */
+    /** Returns the invitation ID, which is not secret. */
     public String id() {
         return id;
     }
 
-    /** {@link CertificateFingerprint} of the authority of the cluster that invites. */
+    /** Returns the {@link CertificateFingerprint} of the inviting cluster's CA. */
     public String authority() {
         return authority;
     }
 
-    /** The text for the operator: a secret until it expires. */
+    /** Returns the text for the operator. It is a secret until the invitation expires. */
     public String encode() {
         byte[] body = ByteBuffer.allocate(BODY_BYTES)
                 .put(VERSION)
@@ -116,16 +116,16 @@ public final class InviteToken {
         return PREFIX + Base32.encode(whole);
     }
 
-    /** What the cluster keeps of this token. */
+    /** Returns the record that the cluster stores for this token. */
     public StoredInvite stored(Instant expires) {
         return new StoredInvite(id, HexFormat.of().formatHex(StoredInvite.digest(secret)), expires);
     }
 
     /**
-     * Proves that the sender of {@code request} holds this token, without showing it.
+     * Proves that the sender of {@code request} holds this token without revealing the token.
      *
-     * @param request everything that the proof is for: the sender's whole question, with its certificate request
-     * @param binding what ties the proof to this connection: the SHA-256 of the server's certificate
+     * @param request the complete request that the proof covers, including the certificate request
+     * @param binding the channel binding, which is the SHA-256 of the server's certificate
      */
     public byte[] proof(byte[] request, byte[] binding) {
         return StoredInvite.proof(StoredInvite.digest(secret), request, binding);

@@ -10,9 +10,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import org.trestle.cluster.disk.Durable;
 
-/** Small files that only their owner may read, replaced as a whole or not at all. */
+/** Reads and atomically replaces small files that only their owner may read. */
 final class KeyFiles {
-    /** A key or certificate file longer than this is none of ours. */
+    /** The maximum size of a key or certificate file. Trestle never writes a larger one. */
     static final int LONGEST = 256 * 1024;
 
     private static final Set<PosixFilePermission> OWNER_DIRECTORY = PosixFilePermissions.fromString("rwx------");

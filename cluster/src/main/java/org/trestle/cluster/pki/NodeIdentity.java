@@ -15,8 +15,8 @@ import org.trestle.cluster.transport.NodeName;
 import org.trestle.cluster.transport.TransportIdentity;
 
 /**
- * Who this node is: its id, its key, the certificate that binds the two, and the authority that issued it. On disk it
- * is four files of one directory: {@code node.id}, {@code node.key}, {@code node.crt} and {@code ca.crt}.
+ * The identity of this node: its ID, its key, the certificate that binds the two, and the CA that issued it. It is
+ * stored as four files in one directory: {@code node.id}, {@code node.key}, {@code node.crt} and {@code ca.crt}.
  */
 public final class NodeIdentity implements TransportIdentity {
     private static final String ID = "node.id";
@@ -38,30 +38,34 @@ public final class NodeIdentity implements TransportIdentity {
         this.authorities = List.copyOf(authorities);
     }
 
-    /** A new key for {@code node}, certified by {@code ca}. */
+    /** Creates a key for {@code node} and a certificate issued by {@code ca}. */
     public static NodeIdentity create(NodeId node, ClusterCa ca, Instant now) {
         NodeKey key = NodeKey.create(node);
         return new NodeIdentity(
                 node, key.privateKey(), ca.issue(node, key.publicKey(), now), List.of(ca.certificate()));
     }
 
-    /** Fails, in words, when the parts do not belong together. */
+    /** Assembles an identity. Fails with a descriptive message if the parts do not match. */
     static NodeIdentity of(NodeId node, PrivateKey key, X509Certificate certificate, List<X509Certificate> authorities)
             throws IOException {
         NodeIdentity identity = new NodeIdentity(node, key, certificate, authorities);
-        String wrong = identity.contradiction("the key", "the certificate", "the cluster's authority", "the node's id");
+        String wrong = identity.contradiction("the key", "the certificate", "the cluster's CA", "the node's id");
         if (!wrong.isEmpty()) {
             throw new IOException(wrong);
         }
         return identity;
     }
 
-    /** Whether {@code directory} holds a complete identity: {@link #save} writes the id last. */
+    /**
+     * Returns whether {@code directory} contains a complete identity. This relies on {@link #save} writing the ID last.
+     */
     public static boolean present(Path directory) {
         return Files.exists(directory.resolve(ID));
     }
 
-    /** Reads an identity; a missing, unreadable or foreign file is named, with what to do about it. */
+    /**
+     * Loads an identity. If a file is missing, unreadable or mismatched, the exception names it and states the remedy.
+     */
     public static NodeIdentity load(Path directory) throws IOException {
         Path idFile = directory.resolve(ID);
         Path keyFile = directory.resolve(KEY);
@@ -92,8 +96,9 @@ public final class NodeIdentity implements TransportIdentity {
     }
 
     /**
-     * Writes the four files, readable by their owner only. When another identity lies there, its id is removed first
-     * and the new id is written last, so that a crash in between leaves no identity rather than a mixed one.
+     * Writes the four files, readable only by their owner. If the directory contains another identity, its ID is
+     * deleted first and the new ID is written last, so that a crash in between leaves no identity rather than a mixed
+     * one.
      */
     public void save(Path directory) throws IOException {
         KeyFiles.directory(directory);
@@ -113,7 +118,7 @@ public final class NodeIdentity implements TransportIdentity {
                     && Pem.ecKey(KeyFiles.read(directory.resolve(KEY), CURE), KEY)
                             .equals(key);
         } catch (IOException unreadable) {
-            return false; // whatever lies there is replaced as a whole
+            return false; // the unreadable identity is replaced completely
         }
     }
 

@@ -13,7 +13,7 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.TransportIdentity;
 
-/** A node's id and key before any authority has certified them: what a joining node starts with. */
+/** The ID and key of a node that has no certificate yet. A joining node starts with this. */
 public final class NodeKey {
     private final NodeId node;
     private final PrivateKey privateKey;
@@ -30,7 +30,7 @@ public final class NodeKey {
         return new NodeKey(node, CertificateProfile.keyPair());
     }
 
-    /** The key of an identity, to be certified by another authority. */
+    /** Returns the key of an existing identity, so that another CA can certify it. */
     public static NodeKey of(TransportIdentity identity) {
         return new NodeKey(identity.node(), new KeyPair(identity.certificate().getPublicKey(), identity.key()));
     }
@@ -47,7 +47,7 @@ public final class NodeKey {
         return publicKey;
     }
 
-    /** Asks an authority for a certificate: PKCS #10 (RFC 2986) as PEM, signed with this key. */
+    /** Returns a certificate signing request (PKCS #10, RFC 2986) as PEM, signed with this key. */
     public byte[] request() {
         try {
             byte[] der = new JcaPKCS10CertificationRequestBuilder(CertificateProfile.subject(node), publicKey)
@@ -55,15 +55,17 @@ public final class NodeKey {
                     .getEncoded();
             return Pem.encode(new PemObject(Pem.REQUEST, der)).getBytes(StandardCharsets.US_ASCII);
         } catch (IOException impossible) {
-            throw new UncheckedIOException("encoding in memory", impossible);
+            throw new UncheckedIOException("cannot encode the certificate request", impossible);
         }
     }
 
-    /** The identity that an authority's answer makes of this key; fails when the answer is for another key or node. */
+    /**
+     * Combines this key with the CA's response into an identity. Fails if the certificate is for another key or node.
+     */
     public NodeIdentity certified(byte[] certificatePem, byte[] authoritiesPem) throws IOException {
         X509Certificate certificate = Pem.certificates(Pem.text(certificatePem), "the issued certificate")
                 .get(0);
-        List<X509Certificate> authorities = Pem.certificates(Pem.text(authoritiesPem), "the cluster's authority");
+        List<X509Certificate> authorities = Pem.certificates(Pem.text(authoritiesPem), "the cluster's CA");
         return NodeIdentity.of(node, privateKey, certificate, authorities);
     }
 

@@ -18,7 +18,7 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/** The text form of keys, certificates and requests, RFC 7468. */
+/** Reads and writes keys, certificates and certificate requests in PEM format (RFC 7468). */
 final class Pem {
     static final String CERTIFICATE = "CERTIFICATE";
     static final String PRIVATE_KEY = "PRIVATE KEY";
@@ -33,7 +33,7 @@ final class Pem {
                 writer.writeObject(object);
             }
         } catch (IOException impossible) {
-            throw new IllegalStateException("writing to memory", impossible);
+            throw new IllegalStateException("cannot write PEM to memory", impossible);
         }
         return text.toString();
     }
@@ -42,7 +42,7 @@ final class Pem {
         try {
             return new PemObject(CERTIFICATE, certificate.getEncoded());
         } catch (CertificateException impossible) {
-            throw new IllegalStateException("a certificate that was read before", impossible);
+            throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
         }
     }
 
@@ -50,7 +50,7 @@ final class Pem {
         return new PemObject(PRIVATE_KEY, key.getEncoded());
     }
 
-    /** All blocks of {@code text}, in order; {@code what} names the text in errors. */
+    /** Returns all blocks of {@code text} in order. {@code what} identifies the text in error messages. */
     static List<PemObject> decode(String text, String what) throws IOException {
         List<PemObject> objects = new ArrayList<>();
         try (PemReader reader = new PemReader(new StringReader(text))) {

@@ -10,11 +10,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * An open invitation as the cluster remembers it.
+ * An open invitation in the form that the cluster stores.
  *
- * @param id which invitation: 12 hexadecimal digits, the same as in its token
- * @param digest SHA-256 of the token's secret, in hexadecimal; the secret itself is not kept
- * @param expires after this instant nobody joins with it
+ * @param id the invitation ID of 12 hexadecimal digits, as in its token
+ * @param digest the SHA-256 of the token's secret in hexadecimal; the secret itself is not stored
+ * @param expires the time after which no node can join with it
  */
 public record StoredInvite(String id, String digest, Instant expires) {
     private static final byte[] CONTEXT = "trestle invitation 1\n".getBytes(StandardCharsets.US_ASCII);
@@ -26,7 +26,9 @@ public record StoredInvite(String id, String digest, Instant expires) {
         }
     }
 
-    /** Whether {@code proof} was made with this invitation's token for exactly this question and connection. */
+    /**
+     * Returns whether {@code proof} was created with this invitation's token for exactly this request and connection.
+     */
     public boolean accepts(byte[] proof, byte[] request, byte[] binding, Instant now) {
         byte[] expected = proof(HexFormat.of().parseHex(digest), request, binding);
         return MessageDigest.isEqual(expected, proof) && now.isBefore(expires);
@@ -47,7 +49,7 @@ public record StoredInvite(String id, String digest, Instant expires) {
             mac.update(binding);
             return mac.doFinal(request);
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java has HMAC-SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks HMAC-SHA-256", impossible);
         }
     }
 

@@ -10,12 +10,14 @@ import java.util.Set;
 import org.bouncycastle.util.io.pem.PemObject;
 
 /**
- * The certificates of nodes that trust each other before they are one cluster: the holder of the private key of any of
- * them may join without a token, and be joined. One certificate that all nodes share is fine too. It is the very
- * certificate that counts, not its issuer, its name or its dates.
+ * The certificates of nodes that trust each other before they form a cluster. A node that holds the private key of any
+ * of them may join, or be joined, without a token. All nodes may also share one certificate. Certificates are matched
+ * exactly; their issuer, name and validity period are ignored.
  */
 public final class TrustBundle {
-    /** More certificates than this are a bundle of the wrong kind, such as a browser's. */
+    /**
+     * The maximum number of certificates. A larger bundle is probably of the wrong kind, such as a browser's CA bundle.
+     */
     public static final int MOST = 64;
 
     private final Map<String, X509Certificate> byFingerprint;
@@ -24,7 +26,7 @@ public final class TrustBundle {
         this.byFingerprint = byFingerprint;
     }
 
-    /** Reads PEM; what is not a certificate in it is refused when it is a private key, and skipped otherwise. */
+    /** Parses PEM text. A private key in it is an error; other blocks that are not certificates are skipped. */
     public static TrustBundle parse(String pem) throws IOException {
         String what = "the trust bundle";
         if (pem.length() > KeyFiles.LONGEST) {
@@ -32,8 +34,9 @@ public final class TrustBundle {
         }
         for (PemObject object : Pem.decode(pem, what)) {
             if (object.getType().endsWith(Pem.PRIVATE_KEY)) {
-                throw new IOException(what + " holds a private key, which nobody else may see: put only the"
-                        + " certificates of the nodes into it");
+                throw new IOException(
+                        what + " holds a private key, which must not be shared: put only the certificates of the "
+                                + "nodes into it");
             }
         }
         Map<String, X509Certificate> found = new LinkedHashMap<>();
@@ -41,8 +44,8 @@ public final class TrustBundle {
             found.putIfAbsent(CertificateFingerprint.of(certificate), certificate);
         }
         if (found.size() > MOST) {
-            throw new IOException(what + " holds " + found.size() + " certificates; the most is " + MOST
-                    + ": put the certificates of the nodes into it, and no authorities");
+            throw new IOException(what + " holds " + found.size() + " certificates; the limit is " + MOST
+                    + ": put only the certificates of the nodes into it, not CA certificates");
         }
         return new TrustBundle(found);
     }
@@ -56,7 +59,7 @@ public final class TrustBundle {
         return Set.copyOf(byFingerprint.keySet());
     }
 
-    /** In the order of the bundle, each once. */
+    /** Returns the certificates in bundle order, without duplicates. */
     public List<X509Certificate> certificates() {
         return List.copyOf(byFingerprint.values());
     }

@@ -1,7 +1,7 @@
 /**
- * Who is a node of this cluster: the cluster's own certificate authority, each node's key and certificate on disk, and
- * the invitations and bundles with which others become nodes. Decides what a valid certificate is and how keys lie on
- * disk; imports `api` and `transport`.
+ * Node identity within a cluster: the cluster's certificate authority, each node's key and certificate on disk, and the
+ * invitations and trust bundles with which nodes join. This package defines which certificates are valid and how keys
+ * are stored. It imports {@code api} and {@code transport}.
  */
 @NullMarked
 package org.trestle.cluster.pki;

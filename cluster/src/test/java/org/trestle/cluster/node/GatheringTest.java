@@ -57,9 +57,9 @@ final class GatheringTest {
     void theFirstBeginsWhenAllAreNewAndComesBackWithoutItsDisk() throws Exception {
         ClusterNode one = open("n1", 1);
         ClusterNode two = open("n2", 2);
-        assertTrue(refusal(one, ALL).contains("only when all of its nodes have said that they are new"));
+        assertTrue(refusal(one, ALL).contains("only when all of its nodes have confirmed that they are new"));
         ClusterNode three = open("n3", 3);
-        assertTrue(refusal(two, ALL).contains("is to begin the cluster"));
+        assertTrue(refusal(two, ALL).contains("must create the cluster"));
         assertTrue(refusal(two, ALL.subList(0, 1)).contains("which is none of"));
         for (ClusterNode node : List.of(one, two, three, one)) {
             Grounds.await(node.form(ALL, words -> {}));

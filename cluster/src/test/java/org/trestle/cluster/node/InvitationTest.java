@@ -87,7 +87,7 @@ final class InvitationTest {
 
     @Test
     void aNodeIsNotInvitedToItself() throws Exception {
-        assertTrue(refusal(one, Grounds.address(1), Grounds.invitation(one)).contains("this very node"));
+        assertTrue(refusal(one, Grounds.address(1), Grounds.invitation(one)).contains("this node's own cluster"));
     }
 
     @Test

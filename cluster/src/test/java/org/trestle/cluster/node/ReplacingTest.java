@@ -73,7 +73,7 @@ final class ReplacingTest {
         do { // who is told that there is no leader just then asks again
             refusal = Grounds.failure(impostor.join(Grounds.address(1), token, false, words -> {}));
             assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
-        } while (refusal.getMessage().contains("no leader at this moment"));
+        } while (refusal.getMessage().contains("currently has no leader"));
         assertTrue(refusal.getMessage().contains("belongs to node n3"), refusal.getMessage());
         assertEquals(before, impostor.self());
         assertTrue(impostor.serving());

@@ -51,7 +51,8 @@ final class SurvivorTest {
         AtomicInteger silenced = new AtomicInteger();
         Exception refusal = Grounds.failure(three.leave(false, () -> silence(silenced), words -> {}));
         assertTrue(
-                refusal.getMessage().contains("lost for good, repeat the command with --force"), refusal.getMessage());
+                refusal.getMessage().contains("permanently lost, repeat the command with --force"),
+                refusal.getMessage());
         assertEquals(0, silenced.get(), "a refusal changes nothing");
         assertNull(Grounds.failure(three.leave(true, () -> silence(silenced), words -> {})));
         assertEquals(1, silenced.get());

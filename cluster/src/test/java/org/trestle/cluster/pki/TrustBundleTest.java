@@ -43,7 +43,7 @@ final class TrustBundleTest {
         for (int i = 0; i <= TrustBundle.MOST; i++) {
             pem.append(text(ClusterCa.create(NOW).certificatePem()));
         }
-        assertTrue(refusal(pem.toString()).contains("the most is 64"));
+        assertTrue(refusal(pem.toString()).contains("the limit is 64"));
     }
 
     private static String refusal(String pem) {

@@ -20,7 +20,7 @@ import org.trestle.node.console.Purpose;
 import org.trestle.node.dns.Publication.Site;
 import org.trestle.node.people.Everyone;
 
-/** What DNS says of this server, seen from each node: resolvers of other machines may have other answers. */
+/** Checks the DNS records of this service from every node, because each host's resolvers may give different answers. */
 public final class DnsCheck {
     private static final Logger log = LoggerFactory.getLogger(DnsCheck.class);
     static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -32,17 +32,17 @@ public final class DnsCheck {
     private final Executor executor;
 
     /**
-     * What was found, and where.
+     * A finding and where it was observed.
      *
-     * @param nodes who has found it
+     * @param nodes the nodes that reported it
      */
     record Seen(Finding finding, List<String> nodes) {}
 
     /**
-     * What all nodes have found.
+     * The findings of all nodes.
      *
-     * @param asked the names of those that answered
-     * @param silent the names of those that did not
+     * @param asked the names of the nodes that answered
+     * @param silent the names of the nodes that did not answer
      */
     record Report(List<Seen> seen, List<String> asked, List<String> silent) {
         boolean isRight() {
@@ -50,7 +50,7 @@ public final class DnsCheck {
         }
     }
 
-    /** @param executor for what blocks */
+    /** @param executor runs the blocking lookups */
     public DnsCheck(Sites sites, Resolver resolver, Everyone everyone, Executor executor) {
         this.sites = sites;
         this.resolver = resolver;
@@ -67,7 +67,7 @@ public final class DnsCheck {
                         }));
     }
 
-    /** What this node's resolvers say. */
+    /** Checks the records through this node's resolvers. */
     public CompletionStage<List<Finding>> here() {
         try {
             return CompletableFuture.supplyAsync(sites::now, executor)
@@ -107,7 +107,7 @@ public final class DnsCheck {
         return List.of(stops, finding.words(), finding.cure());
     }
 
-    /** What a later version may stop beside these is left out. */
+    /** Decodes a finding and ignores affected purposes that only a later version knows. */
     private static Finding finding(List<String> row) {
         Set<String> words = Set.of(row.get(0).split(" "));
         Set<Purpose> stops = EnumSet.noneOf(Purpose.class);

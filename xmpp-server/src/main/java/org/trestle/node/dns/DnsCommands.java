@@ -39,11 +39,11 @@ import org.xbill.DNS.Type;
 import org.xbill.DNS.lookup.NoSuchDomainException;
 import org.xbill.DNS.lookup.NoSuchRRSetException;
 
-/** {@code dns …}: how this node asks for names, and what others have to find. */
+/** The {@code dns} commands, which configure this node's name resolution and check the records that clients need. */
 public final class DnsCommands implements Capability {
     private static final String DOMAIN_AND_SERVER = "<domain> <server-ip>";
 
-    /** @param machine the resolvers that count where nothing is set */
+    /** @param machine the host's resolvers, which are used where no forward zone applies */
     private record Shown(DnsState state, List<String> machine) {}
 
     private static final Fields<Shown> SHOWN = Fields.<Shown>of()
@@ -101,9 +101,9 @@ public final class DnsCommands implements Capability {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * What it works with.
+     * The dependencies of the commands.
      *
-     * @param connected whether there are call bridges, and all are connected
+     * @param connected whether call bridges are configured and all of them are connected
      */
     public record Parts(
             NodeChanges changes, Resolver resolver, Sites sites, DnsCheck check, BooleanSupplier connected) {}
@@ -120,42 +120,54 @@ public final class DnsCommands implements Capability {
     @Override
     public List<Verb<?>> verbs() {
         return List.of(
-                Verb.look("dns", "", "shows whom this node asks for names", SHOWN, request -> show()),
+                Verb.look(
+                        "dns",
+                        "",
+                        "shows this node's DNS resolvers, forward zones and local records",
+                        SHOWN,
+                        request -> show()),
                 Verb.look(
                         "dns expected",
                         "",
-                        "prints the lines that the zone of the domain needs",
+                        "prints the DNS records that the domain's zone needs",
                         EXPECTED,
                         request -> expected()),
                 Verb.look(
                         "dns check",
                         "",
-                        "asks every resolver of every node, and says what is wrong or old",
+                        "queries every resolver of every node and reports wrong or stale records",
                         REPORT,
                         request -> Await.done(with.check().everywhere(), DnsCheck.PATIENCE)),
                 Verb.look(
                         "dns lookup",
                         "<a|aaaa|srv> <name>",
-                        "looks a name up as this node does; srv: in an order in which clients may try",
+                        "resolves a name as this node does; srv lists the targets in an order that clients "
+                                + "might try",
                         RECORDS,
                         this::lookup),
-                Verb.change("dns flush", "", "forgets the answers that this node remembers", request -> flush()),
+                Verb.change("dns flush", "", "clears this node's DNS cache", request -> flush()),
                 Verb.change(
                         "dns add forwardzone",
                         DOMAIN_AND_SERVER,
-                        "asks this server for all names in a domain; a dot: for all others",
+                        "sends queries for a domain to this server; the domain . matches all other names",
                         request -> zone(request, true)),
                 Verb.change(
-                        "dns del forwardzone", DOMAIN_AND_SERVER, "takes that back", request -> zone(request, false)),
+                        "dns del forwardzone",
+                        DOMAIN_AND_SERVER,
+                        "removes a forward zone",
+                        request -> zone(request, false)),
                 Verb.change(
                         "dns add rr",
                         "<record>…",
-                        "a record that counts on this node, whatever servers say",
+                        "adds a local record that overrides DNS on this node",
                         request -> record(request, true)),
-                Verb.change("dns del rr", "<record>…", "takes that back", request -> record(request, false)));
+                Verb.change("dns del rr", "<record>…", "removes a local record", request -> record(request, false)));
     }
 
-    /** Who pinned its address to one node needs no record: the call bridges that are connected do connect. */
+    /**
+     * Returns the findings. If all call bridges are connected, a finding that affects only them becomes a warning,
+     * because a call bridge with a fixed node address needs no record.
+     */
     @Override
     public List<Finding> findings() throws ConsoleException {
         List<Finding> found = Await.done(with.check().here().toCompletableFuture(), DnsCheck.PATIENCE);
@@ -165,8 +177,8 @@ public final class DnsCommands implements Capability {
                         ? new Finding(
                                 finding.layer(),
                                 Set.of(),
-                                finding.words() + "; call bridges that are connected have one address, and no other"
-                                        + " when it fails",
+                                finding.words()
+                                        + "; the connected call bridges use a single address and cannot fail over",
                                 finding.cure())
                         : finding)
                 .toList();
@@ -191,8 +203,9 @@ public final class DnsCommands implements Capability {
         String domain = site.domains().get(0);
         String browsers = site.webPort() == 0
                 ? "browsers find nothing: HTTPS is switched off (trestle.listen.web)"
-                : "browsers ask https://" + domain + "/.well-known/host-meta: let the web server there pass this on to"
-                        + " port " + site.webPort() + " of the nodes";
+                : "browsers request https://" + domain
+                        + "/.well-known/host-meta: configure the web server there to forward it to port "
+                        + site.webPort() + " of the nodes";
         return new Expected(Publication.lines(site), browsers);
     }
 
@@ -219,7 +232,8 @@ public final class DnsCommands implements Capability {
 
     private Done flush() {
         with.resolver().flush();
-        return Done.of("this node remembers no answers; resolvers on other machines do (\"dns check\")");
+        return Done.of(
+                "cleared this node's DNS cache; resolvers on other hosts may still cache answers " + "(\"dns check\")");
     }
 
     private static Name named(String text) throws ConsoleException {
@@ -227,21 +241,22 @@ public final class DnsCommands implements Capability {
             return Name.fromString(text.endsWith(".") ? text : text + ".");
         } catch (TextParseException wrong) {
             throw new ConsoleException(
-                    "\"" + text + "\" is no name in DNS, such as xmpp1.example.com: " + wrong.getMessage(), wrong);
+                    "\"" + text + "\" is not a valid DNS name, such as xmpp1.example.com: " + wrong.getMessage(),
+                    wrong);
         }
     }
 
     private List<Record> lookup(Request request) throws ConsoleException {
         if (NetUtil.createByteArrayFromIpAddressString(request.argument(1)) != null) {
             throw new ConsoleException(
-                    request.argument(1) + " is an address; what is looked up is a name, such as xmpp1.example.com");
+                    request.argument(1) + " is an address; give a name to look up, such as xmpp1.example.com");
         }
         Name name = named(request.argument(1));
         int type = switch (request.argument(0)) {
             case "a" -> Type.A;
             case "aaaa" -> Type.AAAA;
             case "srv" -> Type.SRV;
-            default -> throw new ConsoleException("\"" + request.argument(0) + "\" is neither a, aaaa nor srv");
+            default -> throw new ConsoleException("\"" + request.argument(0) + "\" is not one of a, aaaa and srv");
         };
         List<Record> found = found(name, type, with.resolver().lookup(name, type));
         return type == Type.SRV
@@ -258,16 +273,16 @@ public final class DnsCommands implements Capability {
             if (!found.isEmpty()) {
                 return found;
             }
-            throw new ConsoleException(Obstacle.MISSING, what + ", says " + asked);
+            throw new ConsoleException(Obstacle.MISSING, what + ", according to " + asked);
         } catch (ExecutionException nothing) {
             if (nothing.getCause() instanceof NoSuchDomainException) {
                 throw new ConsoleException(
                         Obstacle.MISSING,
-                        "there is no name " + Reply.words(name) + " (NXDOMAIN), says " + asked,
+                        "there is no name " + Reply.words(name) + " (NXDOMAIN), according to " + asked,
                         nothing);
             }
             if (nothing.getCause() instanceof NoSuchRRSetException) {
-                throw new ConsoleException(Obstacle.MISSING, what + ", says " + asked, nothing);
+                throw new ConsoleException(Obstacle.MISSING, what + ", according to " + asked, nothing);
             }
             throw unanswered(name, asked, nothing);
         } catch (TimeoutException silence) {
@@ -281,8 +296,8 @@ public final class DnsCommands implements Capability {
     private static ConsoleException unanswered(Name name, String asked, Exception cause) {
         return new ConsoleException(
                 Obstacle.BUSY,
-                "nobody could say what " + Reply.words(name) + " is: asked were " + asked
-                        + "; \"dns\" shows where that is set",
+                "cannot resolve " + Reply.words(name) + ": no usable answer from " + asked
+                        + "; \"dns\" shows the configured resolvers",
                 cause);
     }
 
@@ -308,14 +323,12 @@ public final class DnsCommands implements Capability {
                 state -> add ? state.with(zone) : state.without(zone));
         String whose = domain.equals(".") ? "all names" : "names in " + Reply.words(domain);
         return Done.of(
-                add
-                        ? whose + " are asked of " + zone.server()
-                        : zone.server() + " is not asked for " + whose + " any more");
+                add ? whose + " are resolved by " + zone.server() : zone.server() + " no longer resolves " + whose);
     }
 
     private Done record(Request request, boolean add) throws ConsoleException {
         Record typed = RecordLine.of(String.join(" ", request.arguments()));
-        // Records are the same whatever their TTL is, and however their names are written.
+        // Record equality ignores the TTL and the spelling of names.
         List<String> same = with.changes().now().dns().records().stream()
                 .filter(line -> RecordLine.known(line).equals(typed))
                 .toList();
@@ -327,7 +340,7 @@ public final class DnsCommands implements Capability {
             }
             return add ? others.with(line) : others;
         });
-        return Done.of(add ? "this node goes by " + line : "this node goes no longer by " + String.join(", ", same));
+        return Done.of(add ? "added the local record " + line : "removed the local record " + String.join(", ", same));
     }
 
     private void change(boolean add, boolean isThere, String what, java.util.function.UnaryOperator<DnsState> change)

@@ -23,11 +23,11 @@ import org.trestle.node.dns.Publication.Wanted;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.SRVRecord;
 
-/** Reads a {@link Survey} as somebody would who has seen all these mistakes before. */
+/** Analyzes a {@link Survey} for common DNS configuration mistakes. */
 final class Lint {
     private static final int CLIENTS = 5222;
     private static final Duration LONGEST = Duration.ofHours(1);
-    private static final String FLUSH = "wait until it is forgotten, or flush the cache of that resolver";
+    private static final String FLUSH = "wait until the cached answer expires, or flush the cache of that resolver";
 
     private final Survey survey;
     private final List<Line> lines;
@@ -35,10 +35,10 @@ final class Lint {
     private Set<InetSocketAddress> dead = Set.of();
     private final List<Finding> found = new ArrayList<>();
 
-    /** What is right today, and will be in the way of a change. */
+    /** Findings about records that are correct now but would delay a future change. */
     private final List<Finding> later = new ArrayList<>();
 
-    /** Hosts with something wrong that records of one service name, and all that were told of. */
+    /** The faulty hosts in the records of the current service, and all hosts that have already been reported. */
     private final Set<Name> astray = new HashSet<>();
 
     private final Set<Name> told = new HashSet<>();
@@ -50,8 +50,8 @@ final class Lint {
     }
 
     /**
-     * @param lines that should be published
-     * @param nodes the addresses at which each is reached
+     * @param lines the records that should be published
+     * @param nodes the addresses of each node
      */
     static List<Finding> findings(Survey survey, List<Line> lines, Map<String, Set<InetAddress>> nodes) {
         Lint lint = new Lint(survey, lines, nodes);
@@ -92,13 +92,16 @@ final class Lint {
             later.add(new Finding(
                     Layer.NAMES,
                     Set.of(),
-                    Reply.words(wanted.owner()) + " may be remembered for " + Ages.words(Duration.ofSeconds(kept))
-                            + " (TTL " + kept + "): whoever asked before a change goes to the old place for so long",
+                    Reply.words(wanted.owner()) + " may be cached for " + Ages.words(Duration.ofSeconds(kept))
+                            + " (TTL " + kept + "): after a change, clients may use the old records for that long",
                     "publish it with a TTL of " + Publication.SECONDS));
         }
     }
 
-    /** Who is in no record is nobody's second choice. A host that leads astray is why one is missing, and was told of. */
+    /**
+     * Reports nodes that no record points to, because clients cannot fail over to them. A faulty host explains one
+     * missing node and has already been reported.
+     */
     private void left(Wanted wanted, Collection<SRVRecord> records) {
         Set<InetAddress> named = new HashSet<>();
         records.forEach(record -> named.addAll(survey.addresses(record.getTarget())));
@@ -110,7 +113,7 @@ final class Lint {
             add(
                     Set.of(),
                     "no record of " + Reply.words(wanted.owner()) + " leads to " + String.join(" and ", left)
-                            + ": nobody goes there when another node fails",
+                            + ": clients cannot fail over there when another node fails",
                     publish(wanted));
         }
     }
@@ -133,13 +136,13 @@ final class Lint {
         if (!dead.contains(failure.server())) {
             add(
                     Set.of(),
-                    who + " fails now and then: " + failed + " of " + tries.size() + " questions for "
+                    who + " fails intermittently: " + failed + " of " + tries.size() + " queries for "
                             + Reply.words(wanted.owner()) + " (" + failure.words() + ")",
-                    "see what keeps it from answering: who asks it at the wrong moment cannot connect");
+                    "find out why it fails: a client whose query fails cannot connect");
         }
     }
 
-    /** Resolvers that have answered nothing at all, each said once. */
+    /** Reports, once each, and returns the resolvers that answered no query. */
     private Set<InetSocketAddress> dead() {
         Map<InetSocketAddress, Boolean> answers = new LinkedHashMap<>();
         Map<InetSocketAddress, String> failures = new HashMap<>();
@@ -157,10 +160,10 @@ final class Lint {
             add(
                     Set.of(),
                     "the resolver " + Server.words(server)
-                            + (failure == null ? " does not answer" : " answers every question with " + failure),
-                    (failure == null ? "see that it runs" : "let it answer this machine, for these names")
-                            + ", or take it out: from /etc/resolv.conf, or with \"dns del forwardzone\" when it was set"
-                            + " here");
+                            + (failure == null ? " does not answer" : " answers every query with " + failure),
+                    (failure == null ? "check that it is running" : "allow this host to query it for these names")
+                            + ", or remove it from /etc/resolv.conf, or with \"dns del forwardzone\" if it was set "
+                            + "on the console");
         }
         return answers.keySet();
     }
@@ -173,8 +176,9 @@ final class Lint {
                 answering.get(0).stream().filter(Reply::answered).findFirst().orElseThrow();
         String kept = reply.seconds() == 0
                 ? ""
-                : ", and may be remembered for " + Ages.words(Duration.ofSeconds(reply.seconds()));
-        // Clients that find no record go to the domain itself (RFC 6120, section 3.2.2); call bridges do not.
+                : ", and may be cached for " + Ages.words(Duration.ofSeconds(reply.seconds()));
+        // Without an SRV record, clients fall back to the domain's own address (RFC 6120 section 3.2.2); call bridges
+        // do not.
         Set<InetAddress> itself = survey.addresses(Reply.name(wanted.domain()));
         boolean isFound = wanted.purpose() == Purpose.LOGINS
                 && wanted.ports().contains(CLIENTS)
@@ -184,14 +188,14 @@ final class Lint {
                 isFound || isDirect ? Set.of() : Set.of(wanted.purpose()),
                 Reply.words(wanted.owner()) + " has no SRV record: the resolver " + Server.words(reply.server())
                         + " says "
-                        + reply.words() + kept + (isDirect ? "; only clients that begin with TLS find the nodes" : "")
+                        + reply.words() + kept + (isDirect ? "; only clients that use direct TLS find the nodes" : "")
                         + (isFound
-                                ? "; clients know " + words(itself) + " alone, and no other node when it fails"
+                                ? "; clients know only " + words(itself) + " and cannot fail over to another node"
                                 : ""),
                 publish(wanted));
     }
 
-    /** Whether another service of its domain leads the same people here (XEP-0368). */
+    /** Returns whether another SRV service of the same domain leads the same clients to this cluster (XEP-0368). */
     private boolean hasOtherRecord(Wanted missing) {
         return survey.services().entrySet().stream()
                 .filter(other -> other.getKey().purpose() == missing.purpose()
@@ -201,7 +205,7 @@ final class Lint {
                         .anyMatch(record -> isRight(other.getKey(), record)));
     }
 
-    /** The lines themselves: they can be copied. */
+    /** Returns a remedy that contains the records in a form that can be copied. */
     private String publish(Wanted wanted) {
         return "publish:\n"
                 + lines.stream()
@@ -222,17 +226,16 @@ final class Lint {
                 add(
                         Set.of(),
                         "resolvers disagree about " + Reply.words(wanted.owner()) + ": "
-                                + Server.words(first.get(0).server())
-                                + " says " + told(first) + ", "
-                                + Server.words(other.get(0).server()) + " says " + told(other)
-                                + "; " + who + " has an old answer, and keeps it for up to "
+                                + Server.words(first.get(0).server()) + " says " + told(first) + ", "
+                                + Server.words(other.get(0).server()) + " says " + told(other) + "; " + who
+                                + " has a stale answer, and caches it for up to "
                                 + Ages.words(Duration.ofSeconds(kept)),
                         FLUSH);
             }
         }
     }
 
-    /** Whether all that was told is right, and leads to every node. */
+    /** Returns whether all returned records are correct and together cover every node. */
     private boolean isWhole(Wanted wanted, List<Reply> tries) {
         Set<SRVRecord> records = Survey.records(tries);
         Set<InetAddress> named = new HashSet<>();
@@ -291,13 +294,17 @@ final class Lint {
             host(
                     target,
                     Set.of(),
-                    who + " leads to " + words(addresses) + ", where no node of this cluster is known to be",
-                    "if that is not the outside of a NAT, correct the address of " + Reply.words(target)
-                            + ", or tell the node its own" + " (trestle.node.address)");
+                    who + " leads to " + words(addresses)
+                            + ", which is not a known address of any node of this cluster",
+                    "unless that is the external address of a NAT, correct the address of " + Reply.words(target)
+                            + ", or configure the node's address (trestle.node.address)");
         }
     }
 
-    /** Once for each host, unless that stops one thing more: several services name the same. */
+    /**
+     * Reports a faulty host. Several services name the same host, so it is reported only once unless it breaks another
+     * function.
+     */
     private void host(Name target, Set<Purpose> stops, String words, String cure) {
         astray.add(target);
         if (told.add(target) || !stops.isEmpty()) {

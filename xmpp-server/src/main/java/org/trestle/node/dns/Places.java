@@ -12,20 +12,20 @@ import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Type;
 
 /**
- * Where a service is, found as its clients find it.
+ * The targets of an SRV service, resolved as its clients would resolve them.
  *
- * @param words what was answered, or why nothing was
- * @param all by priority and name
+ * @param words a description of the answer, or of why there was none
+ * @param all the targets, sorted by priority and name
  */
 public record Places(String words, List<Place> all) {
 
-    /** @param addresses none when the host has no address */
+    /** @param addresses empty if the host has no address */
     public record Place(String host, int port, List<InetAddress> addresses) {}
 
     private static final Comparator<SRVRecord> BY_NAME =
             Comparator.comparing(SRVRecord::getPriority).thenComparing(SRVRecord::getTarget);
 
-    /** @param service such as {@code _xmpp-component._tcp.example.com}; never fails */
+    /** @param service an SRV name such as {@code _xmpp-component._tcp.example.com}; the returned stage never fails */
     public static CompletionStage<Places> of(Resolver resolver, String service) {
         Name name = Reply.name(service);
         return first(resolver, name, Type.SRV).thenCompose(told -> {
@@ -57,11 +57,14 @@ public record Places(String words, List<Place> all) {
 
     private record Told(List<Record> records, String words) {}
 
-    /** What the first resolver says that has an answer: all are asked at once, for nobody likes to wait. */
+    /**
+     * Returns the reply of the first resolver that has an answer. All resolvers are queried concurrently to save time.
+     */
     private static CompletionStage<Told> first(Resolver resolver, Name name, int type) {
         List<Record> own = resolver.own(name, type);
         if (!own.isEmpty()) {
-            return CompletableFuture.completedFuture(new Told(own, own.size() + " records of this node (\"dns\")"));
+            return CompletableFuture.completedFuture(
+                    new Told(own, own.size() + " local records on this node (\"dns\")"));
         }
         CompletionStage<List<Reply>> all = CompletableFuture.completedFuture(new ArrayList<>());
         for (var server : resolver.servers(name)) {

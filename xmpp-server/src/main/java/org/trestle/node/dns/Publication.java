@@ -13,29 +13,32 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Purpose;
 
-/** What DNS has to say of this server, so that everybody finds it: the lines of the zone, and what is wanted of them. */
+/**
+ * Computes the DNS records that must be published so that clients find this service, and the requirements that they
+ * must meet.
+ */
 final class Publication {
-    /** Five minutes: a node that moves is found again soon, and resolvers are not asked for each call. */
+    /** The TTL of five minutes. A node that moves is found again soon, and resolvers are not queried for each call. */
     static final int SECONDS = 300;
 
     private final Map<String, List<Line>> byOwner = new LinkedHashMap<>();
     private final Map<String, String> hosts = new LinkedHashMap<>();
 
     /**
-     * A cluster, as far as DNS is concerned.
+     * The properties of a cluster that matter for DNS.
      *
-     * @param domains the primary one first
-     * @param componentPort where call bridges connect
-     * @param sharedPort where clients come whose firewall lets nothing else out; 0 when there is none
-     * @param webPort of HTTPS; 0 when there is none
+     * @param domains the domains, with the primary one first
+     * @param componentPort the port for call bridges
+     * @param sharedPort the port for clients behind restrictive firewalls; 0 if there is none
+     * @param webPort the HTTPS port; 0 if there is none
      */
     record Site(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {}
 
     /**
      * A node.
      *
-     * @param host where people reach it: a name or an address
-     * @param relay null while it does not relay
+     * @param host the name or address at which clients reach it
+     * @param relay null while it runs no relay
      */
     record Node(
             String name,
@@ -55,13 +58,13 @@ final class Publication {
     }
 
     /**
-     * A service that clients look for.
+     * An SRV service that clients look up.
      *
-     * @param ports that its records may name
-     * @param isNeeded whether there is no other way to find it
+     * @param ports the ports that its records may name
+     * @param isNeeded whether the service is required because clients have no other way to find the nodes
      */
     record Wanted(String owner, Purpose purpose, Set<Integer> ports, boolean isNeeded) {
-        /** That whose service it is. */
+        /** Returns the domain to which the service belongs. */
         String domain() {
             return owner.split("\\.", 3)[2];
         }
@@ -112,7 +115,9 @@ final class Publication {
                 .add(new Line(owner + ".", "SRV", priority + " 1 " + port + " " + target));
     }
 
-    /** A record names a host, never an address; one that has only an address gets a name. */
+    /**
+     * Returns the SRV target for a host. A target must be a name, so a host that has only an address is assigned one.
+     */
     private String target(Node node, String host, String prefix, String domain) {
         if (NetUtil.createByteArrayFromIpAddressString(host) == null) {
             return host + ".";
@@ -125,7 +130,7 @@ final class Publication {
         return HostName.complaint(first) == null ? first : "xmpp" + Integer.toHexString(name.hashCode());
     }
 
-    /** What clients look for, with what its records may say. */
+    /** Returns the services that clients look up and the ports that their records may name. */
     static List<Wanted> wanted(Site site) {
         List<Wanted> wanted = new ArrayList<>();
         Set<Integer> clients =

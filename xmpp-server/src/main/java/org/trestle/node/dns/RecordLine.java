@@ -8,7 +8,7 @@ import org.xbill.DNS.Master;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 
-/** One record as a line of a zone file has it: {@code xmpp1.example.com. 300 IN A 10.0.0.1}. */
+/** Parses and formats one record in zone file syntax, such as {@code xmpp1.example.com. 300 IN A 10.0.0.1}. */
 final class RecordLine {
     private static final long SECONDS = 300;
 
@@ -27,31 +27,31 @@ final class RecordLine {
             }
         } catch (IOException wrong) {
             throw new ConsoleException(
-                    "\"" + text + "\" is no record of DNS: "
+                    "\"" + text + "\" is not a valid DNS record: "
                             + String.valueOf(wrong.getMessage()).replaceFirst("^.*?:\\d+: ", "") + example,
                     wrong);
         }
         throw new ConsoleException("there is no record in \"" + text + "\"" + example);
     }
 
-    /** One that was read before. */
+    /** Parses a stored record that has already been validated. */
     static Record known(String text) {
         try {
             return java.util.Objects.requireNonNull(read(text));
         } catch (IOException damaged) {
-            throw new IllegalStateException("node.state has a record that is none: " + text, damaged);
+            throw new IllegalStateException("node.state contains an invalid DNS record: " + text, damaged);
         }
     }
 
     private static @org.jspecify.annotations.Nullable Record read(String text) throws IOException {
         try (Master lines = new Master(
                 new ByteArrayInputStream((text + "\n").getBytes(StandardCharsets.UTF_8)), Name.root, SECONDS)) {
-            lines.disableIncludes(); // a record must not name a file of this machine
+            lines.disableIncludes(); // a record must not be able to include a file from this host
             return lines.nextRecord();
         }
     }
 
-    /** In the one form in which records are kept and compared. */
+    /** Returns the canonical form in which records are stored and compared. */
     static String words(Record record) {
         return record.toString().replace('\t', ' ').replaceAll(" +", " ");
     }

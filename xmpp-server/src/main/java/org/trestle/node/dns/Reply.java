@@ -11,22 +11,22 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * What one resolver said to one question.
+ * The reply of one resolver to one query.
  *
- * @param records those that were asked for, aliases taken out
- * @param aliased whether the name is only another name of something (CNAME)
- * @param seconds how long this may be remembered
+ * @param records the records of the requested type, without aliases
+ * @param aliased whether the name is an alias (CNAME)
+ * @param seconds how long the reply may be cached
  */
 record Reply(InetSocketAddress server, Kind kind, List<Record> records, boolean aliased, long seconds, String words) {
 
     /** The kinds of reply. */
     enum Kind {
         FOUND,
-        /** There is no such record: no such name at all, or none of this type. */
+        /** The name does not exist or has no record of this type. */
         NOTHING,
-        /** The resolver said that it could not find out. */
+        /** The resolver returned an error. */
         FAILED,
-        /** It did not answer. */
+        /** The resolver did not answer. */
         SILENT
     }
 
@@ -60,13 +60,13 @@ record Reply(InetSocketAddress server, Kind kind, List<Record> records, boolean 
         return kind == Kind.FOUND || kind == Kind.NOTHING;
     }
 
-    /** A name as people say it: without the dot at its end. */
+    /** Formats a name without its trailing dot. */
     static String words(Object name) {
         String text = name.toString();
         return text.length() > 1 && text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
     }
 
-    /** A name that ends in a dot, however it was written. */
+    /** Parses a name as absolute, whether or not it ends in a dot. */
     static Name name(String text) {
         return Name.fromConstantString(text.endsWith(".") ? text : text + ".");
     }

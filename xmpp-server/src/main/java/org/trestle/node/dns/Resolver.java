@@ -33,8 +33,9 @@ import org.xbill.DNS.lookup.LookupResult;
 import org.xbill.DNS.lookup.LookupSession;
 
 /**
- * Asks for names as the console has set it: first the node's own records, then the server of the closest domain, else those of
- * the machine. Remembers answers for a minute at most. Any thread; only {@link #addresses} blocks.
+ * Resolves names as configured on the console: first from the node's local records, then through the forward zone with
+ * the longest match, and otherwise through the host's resolvers. Answers are cached for at most a minute. Thread-safe;
+ * only {@link #addresses} blocks.
  */
 public final class Resolver {
     private static final Logger log = LoggerFactory.getLogger(Resolver.class);
@@ -48,14 +49,14 @@ public final class Resolver {
     private final Cache cache = new Cache(DClass.IN);
 
     /**
-     * @param state what is set at a moment
-     * @param machine the resolvers of the machine, see {@link #ofTheMachine}
+     * @param state supplies the current DNS settings
+     * @param machine supplies the host's resolvers; see {@link #ofTheMachine}
      */
     public Resolver(Supplier<DnsState> state, Supplier<List<InetSocketAddress>> machine) {
         this(state, machine, Resolver::over);
     }
 
-    /** @param way how a server is asked */
+    /** @param way creates the client that queries a server */
     Resolver(
             Supplier<DnsState> state,
             Supplier<List<InetSocketAddress>> machine,
@@ -73,7 +74,10 @@ public final class Resolver {
         return resolver;
     }
 
-    /** What {@code /etc/resolv.conf} says now; where it says nothing, programs ask this machine itself. */
+    /**
+     * Returns the resolvers currently in {@code /etc/resolv.conf}, or the local host, the system default, if it lists
+     * none.
+     */
     public static List<InetSocketAddress> ofTheMachine() {
         ResolvConfResolverConfigProvider file = new ResolvConfResolverConfigProvider();
         file.initialize();
@@ -86,7 +90,7 @@ public final class Resolver {
         return machine.get();
     }
 
-    /** Who is asked for this name. */
+    /** Returns the servers to query for this name. */
     List<InetSocketAddress> servers(Name name) {
         List<DnsState.Zone> around = state.get().zones().stream()
                 .filter(zone -> name.subdomain(Reply.name(zone.domain())))
@@ -102,14 +106,14 @@ public final class Resolver {
                 try {
                     servers.add(Server.of(zone.server()));
                 } catch (ConsoleException damaged) {
-                    log.warn("a resolver is left out: {}", damaged.getMessage());
+                    log.warn("ignoring a resolver: {}", damaged.getMessage());
                 }
             }
         }
         return servers;
     }
 
-    /** The node's own records for this name. */
+    /** Returns the node's local records for this name. */
     List<Record> own(Name name, int type) {
         return state.get().records().stream()
                 .map(RecordLine::known)
@@ -117,7 +121,7 @@ public final class Resolver {
                 .toList();
     }
 
-    /** Asks one server, without looking at what is remembered. Never fails: silence is a reply, too. */
+    /** Queries one server and bypasses the cache. The stage never fails; a timeout also produces a reply. */
     CompletionStage<Reply> ask(InetSocketAddress server, Name name, int type) {
         Message question = Message.newQuery(Record.newRecord(name, type, DClass.IN));
         return way.apply(server)
@@ -126,7 +130,9 @@ public final class Resolver {
                 .exceptionally(nothing -> Reply.silent(server));
     }
 
-    /** Fails with one of dnsjava's {@code LookupFailedException}s when there is nothing, or nobody knows. */
+    /**
+     * Resolves a name. Fails with a dnsjava {@code LookupFailedException} if there is no record or no usable answer.
+     */
     CompletionStage<List<Record>> lookup(Name name, int type) {
         List<Record> own = own(name, type);
         if (!own.isEmpty()) {
@@ -146,8 +152,8 @@ public final class Resolver {
     }
 
     /**
-     * The addresses of a host. Where nothing is set for its name, the machine looks it up in its own way, which may know more than
-     * DNS. Blocks for some seconds at most.
+     * Returns the addresses of a host. If no forward zone or local record applies, the system resolver is used, which
+     * may have sources other than DNS. Blocks for at most a few seconds.
      */
     public InetAddress[] addresses(String host) throws UnknownHostException {
         Name name;
@@ -192,7 +198,7 @@ public final class Resolver {
         return record instanceof ARecord older ? older.getAddress() : ((AAAARecord) record).getAddress();
     }
 
-    /** Forgets all answers. */
+    /** Clears the cache. */
     void flush() {
         cache.clearCache();
     }

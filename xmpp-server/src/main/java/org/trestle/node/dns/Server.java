@@ -7,7 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.node.shell.ConsoleException;
 
-/** The address of a resolver as people write it: {@code 10.0.0.53}, {@code 10.0.0.53:5353}, {@code [fd00::53]:5353}. */
+/**
+ * Parses and formats the address of a resolver: {@code 10.0.0.53}, {@code 10.0.0.53:5353} or {@code [fd00::53]:5353}.
+ */
 final class Server {
     private static final int PORT = 53;
     private static final int LAST_PORT = 65_535;
@@ -22,8 +24,8 @@ final class Server {
         int port = hasPort ? Integer.parseInt(parts.group(3)) : PORT;
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         if (address == null || port == 0 || port > LAST_PORT) {
-            throw new ConsoleException("\"" + text
-                    + "\" is no address of a resolver, such as 10.0.0.53, 10.0.0.53:5353 or [fd00::53]:5353");
+            throw new ConsoleException(
+                    "\"" + text + "\" is not a resolver address, such as 10.0.0.53, 10.0.0.53:5353 or [fd00::53]:5353");
         }
         return new InetSocketAddress(address, port);
     }

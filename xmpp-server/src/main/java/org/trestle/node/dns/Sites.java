@@ -21,14 +21,14 @@ import org.trestle.node.dns.Publication.Site;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.turn.ClusterRelays.Known;
 
-/** The cluster as it is now, as far as DNS is concerned. */
+/** Provides the current properties of the cluster that matter for DNS. */
 public final class Sites {
     private final Cluster cluster;
     private final SharedSettings settings;
     private final NodeConfig.Listen listen;
     private final Supplier<List<Known>> relays;
 
-    /** @param listen the ports of this node: those of the others are taken to be the same where they do not tell */
+    /** @param listen this node's ports; other nodes are assumed to use the same ones unless they announce theirs */
     public Sites(Cluster cluster, SharedSettings settings, NodeConfig.Listen listen, Supplier<List<Known>> relays) {
         this.cluster = cluster;
         this.settings = settings;
@@ -36,7 +36,7 @@ public final class Sites {
         this.relays = relays;
     }
 
-    /** Null while there is no domain. */
+    /** Returns the current properties, or null while no domain is configured. */
     @Nullable
     Site now() {
         String primary = settings.domain();
@@ -67,7 +67,7 @@ public final class Sites {
                 .orElse(null);
     }
 
-    /** Where each node is reached. Blocks while names are looked up. */
+    /** Returns the addresses of each node. Blocks while names are resolved. */
     static Map<String, Set<InetAddress>> addresses(Site site, Resolver resolver) {
         Map<String, Set<InetAddress>> addresses = new LinkedHashMap<>();
         for (Node node : site.nodes()) {
@@ -81,7 +81,10 @@ public final class Sites {
         return addresses;
     }
 
-    /** None for a name that leads nowhere: that is found out where a record has it. */
+    /**
+     * Returns an empty list for a name that does not resolve. The check of the record that contains the name reports
+     * that.
+     */
     private static List<InetAddress> known(Resolver resolver, String host) {
         try {
             return List.of(resolver.addresses(host));

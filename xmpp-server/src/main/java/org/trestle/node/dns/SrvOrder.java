@@ -7,7 +7,10 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.xbill.DNS.SRVRecord;
 
-/** The order in which clients try the targets of a service (RFC 2782): by priority, and in each one by chance and weight. */
+/**
+ * Sorts SRV targets in the order in which clients try them (RFC 2782): by priority, and within a priority by weighted
+ * random selection.
+ */
 final class SrvOrder {
     private SrvOrder() {}
 
@@ -18,7 +21,7 @@ final class SrvOrder {
                 .add(record));
         List<SRVRecord> order = new ArrayList<>();
         for (List<SRVRecord> equal : byPriority.values()) {
-            equal.sort(Comparator.comparing(SRVRecord::getWeight)); // those without a weight come first
+            equal.sort(Comparator.comparing(SRVRecord::getWeight)); // records with weight 0 come first
             while (!equal.isEmpty()) {
                 int chosen = random.nextInt(
                         equal.stream().mapToInt(SRVRecord::getWeight).sum() + 1);

@@ -17,13 +17,13 @@ import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Type;
 
 /**
- * What every resolver of this node says of the services of this server, and of the hosts that they name.
+ * The replies of each of this node's resolvers for the cluster's SRV services and their target hosts.
  *
- * @param services for each service the replies of each resolver, which is asked several times
- * @param hosts for each host that a record names, what the resolvers say of its addresses
+ * @param services for each service, the replies of each resolver, which is queried several times
+ * @param hosts for each target host, the resolvers' replies to address queries
  */
 record Survey(Map<Wanted, List<List<Reply>>> services, Map<Name, List<Reply>> hosts) {
-    /** Who fails now and then is found by asking more than once. */
+    /** The number of queries per resolver. Repeating a query reveals intermittent failures. */
     private static final int TRIES = 4;
 
     static CompletionStage<Survey> of(Resolver resolver, List<Wanted> wanted) {
@@ -51,7 +51,7 @@ record Survey(Map<Wanted, List<List<Reply>>> services, Map<Name, List<Reply>> ho
         services.values()
                 .forEach(servers ->
                         servers.forEach(tries -> records(tries).forEach(record -> targets.add(record.getTarget()))));
-        targets.remove(Name.root); // "there is no such service here"
+        targets.remove(Name.root); // the target "." means that the service is not available
         services.keySet().forEach(wanted -> targets.add(Reply.name(wanted.domain())));
         Map<Name, CompletionStage<List<Reply>>> asked = new LinkedHashMap<>();
         for (Name target : targets) {
@@ -65,7 +65,7 @@ record Survey(Map<Wanted, List<List<Reply>>> services, Map<Name, List<Reply>> ho
         return asked;
     }
 
-    /** What a resolver that was asked several times has told, once. */
+    /** Returns the distinct records from several replies of one resolver. */
     static Set<SRVRecord> records(List<Reply> tries) {
         return tries.stream()
                 .flatMap(reply -> reply.records().stream())

@@ -1,6 +1,7 @@
 /**
- * How this node asks for names, and what DNS has to say of the server: the {@code dns} commands, what is to be published, and what
- * is wrong with what is. The only place that sees dnsjava. Imports the console and settings, and the cluster's api.
+ * Name resolution on this node and the DNS records of the service: the {@code dns} commands, the records to publish,
+ * and checks of the published records. This is the only package that uses dnsjava. It imports the console, the settings
+ * and the cluster API.
  */
 @NullMarked
 package org.trestle.node.dns;

@@ -40,7 +40,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
-/** Makes and compares keys, requests and certificates (RFC 5280, RFC 2986). */
+/** Creates and verifies keys, certificate signing requests and certificates (RFC 5280, RFC 2986). */
 public final class Certificates {
     private static final Duration SELF_SIGNED_FOR = Duration.ofDays(825);
     private static final Duration CLOCKS_DIFFER = Duration.ofHours(1);
@@ -59,7 +59,10 @@ public final class Certificates {
         return selfSigned(subject, List.of(), now, random);
     }
 
-    /** One with which a name is proved to an authority (RFC 8737 3): {@code digest} is that of the key authorization. */
+    /**
+     * Creates the certificate for an ACME tls-alpn-01 challenge (RFC 8737 section 3). {@code digest} is the digest of
+     * the key authorization.
+     */
     public static KeyAndCertificate proof(String name, byte[] digest, Instant now, SecureRandom random) {
         try {
             return selfSigned(
@@ -92,7 +95,7 @@ public final class Certificates {
                     new JcaX509CertificateConverter().getCertificate(builder.build(signer(pair.getPrivate())));
             return new KeyAndCertificate(pair.getPrivate(), certificate);
         } catch (GeneralSecurityException | IOException | OperatorCreationException impossible) {
-            throw new IllegalStateException("this Java cannot make a certificate", impossible);
+            throw new IllegalStateException("this Java runtime cannot create a certificate", impossible);
         }
     }
 
@@ -107,11 +110,12 @@ public final class Certificates {
                             .addAttribute(PKCSObjectIdentifiers.pkcs_9_at_extensionRequest, extensions.generate())
                             .build(signer(pair.getPrivate())));
         } catch (GeneralSecurityException | IOException | OperatorCreationException impossible) {
-            throw new IllegalStateException("this Java cannot make a request", impossible);
+            throw new IllegalStateException(
+                    "this Java runtime cannot create a certificate signing request", impossible);
         }
     }
 
-    /** A key that every client knows. */
+    /** Generates a P-256 key pair, which every client supports. */
     public static KeyPair generate(SecureRandom random) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"), random);
@@ -122,7 +126,10 @@ public final class Certificates {
         return new JcaContentSignerBuilder("SHA256withECDSA").build(key);
     }
 
-    /** Checks that {@code certificate} leads over {@code others} to one of {@code roots}; fails with what is missing. */
+    /**
+     * Verifies that {@code certificate} chains through {@code others} to one of {@code roots}. The exception states
+     * what is missing.
+     */
     public static void verify(X509Certificate certificate, List<X509Certificate> others, List<X509Certificate> roots)
             throws PkiException {
         try {
@@ -147,13 +154,13 @@ public final class Certificates {
                     notNow);
         } catch (GeneralSecurityException noPath) {
             throw new PkiException(
-                    "the certificate does not lead to a root of the bundle: its issuer is "
+                    "the certificate does not chain to a root of the bundle: its issuer is "
                             + certificate.getIssuerX500Principal().getName(),
                     noPath);
         }
     }
 
-    /** The SHA-256 fingerprint, in pairs of digits. */
+    /** Returns the SHA-256 fingerprint as colon-separated pairs of hexadecimal digits. */
     public static String fingerprint(X509Certificate certificate) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());

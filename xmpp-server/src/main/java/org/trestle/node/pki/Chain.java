@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 
 /**
- * What a server sends: its certificate, then each one's issuer (RFC 8446 4.4.2), without the root, which clients have.
+ * The certificate chain that a server sends: its own certificate followed by each issuer (RFC 8446 section 4.4.2). The
+ * root is omitted because clients have it.
  *
- * @param certificates the server's own first
- * @param open whether the last one's issuer is not here, not even as a root
+ * @param certificates the chain, starting with the server's certificate
+ * @param open whether the issuer of the last certificate was not supplied, not even as a root
  */
 record Chain(List<X509Certificate> certificates, boolean open) {
 
-    /** Puts the chain of {@code leaf} together from whatever was given, in any order. */
+    /** Builds the chain of {@code leaf} from the given certificates, which may be in any order. */
     static Chain of(X509Certificate leaf, Collection<X509Certificate> given, Instant now) {
         List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
         X509Certificate last = leaf;
@@ -35,7 +36,10 @@ record Chain(List<X509Certificate> certificates, boolean open) {
         return new Chain(chain, issuer == null && !isRoot(last));
     }
 
-    /** The issuer that is neither in an identity's files nor known to this machine; null when there is none. */
+    /**
+     * Returns the name of an issuer that is neither in the identity's files nor in this host's trust store, or null if
+     * there is none.
+     */
     static @Nullable String missing(ServerIdentity identity, Instant now) {
         X509Certificate last = identity.chain().get(identity.chain().size() - 1);
         return identity.open() && issuer(last, known(), now) == null
@@ -47,7 +51,10 @@ record Chain(List<X509Certificate> certificates, boolean open) {
         return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 
-    /** The one that has signed it; of several with the same key one that is valid now, else the first. */
+    /**
+     * Returns the certificate's issuer. Among several with the same key, a currently valid one is preferred, otherwise
+     * the first.
+     */
     private static @Nullable X509Certificate issuer(
             X509Certificate certificate, Collection<X509Certificate> given, Instant now) {
         return given.stream()
@@ -71,7 +78,7 @@ record Chain(List<X509Certificate> certificates, boolean open) {
                 && !now.isAfter(certificate.getNotAfter().toInstant());
     }
 
-    /** The authorities that this machine trusts: a company's own stands among them where it is installed. */
+    /** Returns the CAs that this host trusts, including any private CA that is installed on it. */
     private static List<X509Certificate> known() {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

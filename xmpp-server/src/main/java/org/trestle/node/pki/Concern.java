@@ -1,22 +1,22 @@
 package org.trestle.node.pki;
 
 /**
- * What is wrong with a certificate that is shown, or soon will be.
+ * A current or upcoming problem with a certificate that this node presents.
  *
- * @param about the domain, the name or the file; empty for the node's own
- * @param cure what to do
+ * @param about the affected domain, name or file; empty for the node's own certificate
+ * @param cure the remedy
  */
 public record Concern(Kind kind, String about, String words, String cure) {
 
-    /** What kind of trouble it is. */
+    /** The kinds of problem. */
     public enum Kind {
-        /** It has ended, or will within {@link Expiry#BEFORE}. */
+        /** The certificate has expired or expires within {@link Expiry#BEFORE}. */
         ENDING,
-        /** Clients of a domain do not connect. */
+        /** Clients of a domain reject the certificate. */
         REFUSED,
-        /** It lacks a name that some come by. */
+        /** The certificate lacks a name that some clients use. */
         NAME_MISSING,
-        /** There is a newer one that cannot be used. */
+        /** A newer certificate exists but cannot be used. */
         NOT_RENEWED
     }
 }

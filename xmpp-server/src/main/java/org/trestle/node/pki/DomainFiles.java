@@ -17,8 +17,8 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 
 /**
- * Certificates of further domains, renewed for all nodes from the files on this one. The one that was issued last counts, so
- * several nodes with files of their own come to the same.
+ * Renews the certificates of additional domains for all nodes from files on this node. The most recently issued
+ * certificate wins, so several nodes with their own files converge on the same one.
  */
 public final class DomainFiles {
     private static final Logger log = LoggerFactory.getLogger(DomainFiles.class);
@@ -36,7 +36,10 @@ public final class DomainFiles {
         this.clock = clock;
     }
 
-    /** An identity as it travels through the cluster: with what is needed alone, for a row has no room for all authorities. */
+    /**
+     * Converts an identity for replication. Only the required chain is included, because a full CA bundle would not fit
+     * into a row.
+     */
     public static HostedDomain.Identity pack(
             ServerIdentity identity, String key, String certificate, @Nullable String bundle) {
         Object[] chain = identity.chain().toArray();
@@ -48,7 +51,7 @@ public final class DomainFiles {
         return new NamedPem(name, new String(PemText.write(objects), StandardCharsets.US_ASCII));
     }
 
-    /** What the cluster has for a domain. */
+    /** Parses the identity that the cluster stores for a domain. */
     static ServerIdentity unpack(HostedDomain.Identity identity, Instant now) throws PkiException {
         NamedPem bundle = identity.bundle();
         return IdentityFiles.read(
@@ -59,7 +62,7 @@ public final class DomainFiles {
         return new PkiFile(file.name(), file.pem().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Reads the files again; one caller at a time. */
+    /** Reads the files again. Must not be called concurrently. */
     public void renew(NodeState state) {
         replication.succeeded(); // Any renewal that failed earlier is attempted again below.
         List<Concern> found = new ArrayList<>();
@@ -83,7 +86,7 @@ public final class DomainFiles {
         try {
             present = unpack(identity, now);
         } catch (PkiException unusable) {
-            return null; // whoever shows it says so
+            return null; // the component that presents the certificate reports this error
         }
         try {
             ServerIdentity fresh = Followed.read(files).identity(now);
@@ -119,7 +122,7 @@ public final class DomainFiles {
         });
     }
 
-    /** Newer certificates that cannot be used. Any thread. */
+    /** Returns the problems with newer certificates that cannot be used. Thread-safe. */
     public List<Concern> concerns() {
         return concerns;
     }

@@ -10,9 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 
-/** Reminds of certificates that end: once a day each, from thirty days before. One caller at a time. */
+/** Warns about expiring certificates, once a day for each, starting thirty days before expiry. Not thread-safe. */
 public final class Expiry {
-    /** How long before the end the reminders begin, or a quarter of its time: short ones are renewed by programs. */
+    /**
+     * How long before expiry the warnings begin. It is capped at a quarter of the certificate's lifetime, because
+     * short-lived certificates are renewed automatically.
+     */
     public static final Duration BEFORE = Duration.ofDays(30);
 
     private static final Duration BETWEEN = Duration.ofHours(23);
@@ -20,19 +23,19 @@ public final class Expiry {
     private final Map<X509Certificate, Instant> reminded = new HashMap<>();
 
     /**
-     * A certificate that ends.
+     * A certificate that has expired or expires soon.
      *
-     * @param whose the domain, or empty for the node's own
-     * @param cure what replaces it
+     * @param whose the domain, or empty for the node's own certificate
+     * @param cure the command that replaces it
      */
     public record Ending(X509Certificate certificate, String whose, String words, String cure) {
-        /** In the form that all troubles with certificates have. */
+        /** Converts this to the common form of certificate problems. */
         public Concern concern() {
             return new Concern(Concern.Kind.ENDING, whose, words, cure);
         }
     }
 
-    /** The relay's certificate, when it is one of its own that has ended or will do so soon. */
+    /** Returns a problem if the relay's own certificate has expired or expires soon, otherwise null. */
     public static @Nullable Concern ofRelay(ServerIdentity relay, Instant now) {
         return isSoon(relay, now)
                 ? new Concern(
@@ -43,7 +46,7 @@ public final class Expiry {
                 : null;
     }
 
-    /** The node's own certificate and those of domains, as far as they have ended or will do so soon. */
+    /** Returns those certificates of the node and its domains that have expired or expire soon. */
     public static List<Ending> ending(ServerIdentity own, Map<String, ServerIdentity> byDomain, Instant now) {
         List<Ending> ending = new ArrayList<>();
         if (isSoon(own, now)) {
@@ -65,7 +68,7 @@ public final class Expiry {
         return ending;
     }
 
-    /** What is due now, in words for the operator. */
+    /** Returns the warnings that are due now. */
     public List<String> due(ServerIdentity own, Map<String, ServerIdentity> byDomain, Instant now) {
         List<Ending> ending = ending(own, byDomain, now);
         reminded.keySet().retainAll(ending.stream().map(Ending::certificate).toList());
@@ -94,7 +97,8 @@ public final class Expiry {
     private static String words(ServerIdentity identity, String whose, Instant now) {
         Instant end = end(identity.chain().get(0));
         long days = Duration.between(now, end).toDays();
-        String when = !end.isAfter(now) ? "has ended" : days == 1 ? "ends in 1 day" : "ends in " + days + " days";
+        String when =
+                !end.isAfter(now) ? "has expired" : days == 1 ? "expires in 1 day" : "expires in " + days + " days";
         return "the certificate " + identity.certificateFile() + " " + whose + " " + when + " (" + end + ")";
     }
 

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * The files that operators work with by name: {@code pki} in the data directory, for the node's user only. What was installed
- * lies there in folders, one for each content, so that a file of the same name never takes another's place.
+ * The files that operators refer to by name. They are in the directory {@code pki} of the data directory, which only
+ * the node's user can access. Installed certificates are stored there in folders named by a hash of their content, so
+ * that files with the same name never overwrite each other.
  */
 public final class FileArea {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
@@ -34,7 +35,7 @@ public final class FileArea {
     private static final FileAttribute<Set<PosixFilePermission>> OWNERS_FOLDER =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-    /** What a file is called before it is whole. */
+    /** The suffix of a file that is still being written. */
     private static final String UNFINISHED = ".new";
 
     private final Path directory;
@@ -43,7 +44,7 @@ public final class FileArea {
         this.directory = directory;
     }
 
-    /** The area of a data directory; made when it is not there. */
+    /** Opens the file area of a data directory and creates it if necessary. */
     public static FileArea in(Path data) throws IOException {
         Path directory = data.resolve("pki");
         if (!Files.isDirectory(directory)) {
@@ -52,7 +53,7 @@ public final class FileArea {
         return new FileArea(directory);
     }
 
-    /** All names that operators have given, ordered. */
+    /** Returns the sorted names of the operators' files. */
     public List<String> list() throws PkiException {
         return names(Files::isRegularFile).stream()
                 .filter(name -> !name.endsWith(UNFINISHED))
@@ -70,12 +71,12 @@ public final class FileArea {
         }
     }
 
-    /** Whether a file may have this name. */
+    /** Returns whether {@code name} is a valid file name. */
     public boolean isName(String name) {
         return NAME.matcher(name).matches() && !name.endsWith(UNFINISHED) && !name.startsWith(FOLDERS);
     }
 
-    /** Where all of them lie. */
+    /** Returns the directory that contains the files. */
     public Path directory() {
         return directory;
     }
@@ -84,11 +85,12 @@ public final class FileArea {
         return NAME.matcher(name).matches() && Files.isRegularFile(directory.resolve(name));
     }
 
-    /** The file's full name. */
+    /** Returns the path of a file. */
     public Path path(String name) throws PkiException {
         if (!NAME.matcher(name).matches()) {
-            throw new PkiException("\"" + name
-                    + "\" is no name for a file here: letters, digits, dots, dashes and underlines, 100 at most");
+            throw new PkiException(
+                    "\"" + name + "\" is not a valid file name: use at most 100 letters, digits, dots, hyphens and "
+                            + "underscores");
         }
         return directory.resolve(name);
     }
@@ -101,11 +103,11 @@ public final class FileArea {
         try {
             return Files.readAllBytes(file);
         } catch (IOException unreadable) {
-            throw new PkiException("there is no file " + name + " on this node (\"pki list\" shows what there is)");
+            throw new PkiException("there is no file " + name + " on this node (\"pki list\" shows the files)");
         }
     }
 
-    /** Writes a file in one step, replacing one of the same name. */
+    /** Atomically writes a file and replaces any file of the same name. */
     public Path store(String name, byte[] content) throws PkiException {
         Path file = path(name);
         try {
@@ -116,7 +118,7 @@ public final class FileArea {
         }
     }
 
-    /** Whether a file holds nothing but requests and certificates. */
+    /** Returns whether a file contains only certificates and certificate signing requests. */
     public boolean isPublic(String name) {
         try {
             return PkiReader.read(name, read(name)).stream()
@@ -127,12 +129,15 @@ public final class FileArea {
         }
     }
 
-    /** A new file for what comes in pieces, for the node's user only; {@link #keep} gives it its name. */
+    /**
+     * Creates a temporary file for an upload, accessible only to the node's user. {@link #keep} gives it its final
+     * name.
+     */
     public Path aside() throws IOException {
         return Files.createTempFile(directory, "upload-", UNFINISHED);
     }
 
-    /** Gives a file from {@link #aside} its name; one that had it before is replaced. */
+    /** Renames a file from {@link #aside} to its final name and replaces any file of that name. */
     public void keep(Path aside, String name) throws IOException {
         Durable.rename(aside, directory.resolve(name));
     }
@@ -145,7 +150,10 @@ public final class FileArea {
         Durable.delete(directory.resolve(name));
     }
 
-    /** What a file in a folder is, in the order of commands; its name there, because operators name theirs as they like. */
+    /**
+     * The roles of the files in a folder, in the order of the command's arguments. The role is also the stored file
+     * name, because operators choose arbitrary names.
+     */
     public enum Role {
         KEY,
         CERTIFICATE,
@@ -156,7 +164,10 @@ public final class FileArea {
         }
     }
 
-    /** Keeps a key with its certificate, and perhaps a bundle; returns the folder, which is the same for the same content. */
+    /**
+     * Stores a key, its certificate and an optional bundle. Returns the folder name, which is the same for the same
+     * content.
+     */
     public String install(List<PkiFile> files) throws PkiException {
         String folder = folder(files);
         Path made = directory.resolve(folder);
@@ -178,7 +189,7 @@ public final class FileArea {
         }
     }
 
-    /** The folder that is these files'. */
+    /** Returns the folder name for these files. */
     static String folder(List<PkiFile> files) {
         return FOLDERS + digest(files);
     }
@@ -202,9 +213,9 @@ public final class FileArea {
     }
 
     /**
-     * What was installed, under the name that its operator knows.
+     * Returns an installed file under the name that the operator gave it.
      *
-     * @param folder null when the file lies in the area itself
+     * @param folder null if the file is directly in the file area
      */
     public PkiFile installed(@Nullable String folder, Role role, String name) throws PkiException {
         return new PkiFile(
@@ -212,14 +223,14 @@ public final class FileArea {
                 folder == null ? read(name) : read(directory.resolve(folder).resolve(role.file()), name));
     }
 
-    /** Removes all folders but these, and what never became a whole file. */
+    /** Removes all other folders and all incomplete files. */
     public void keepOnly(Set<String> folders) throws PkiException {
         for (String file : names(Files::isRegularFile)) {
             if (file.endsWith(UNFINISHED)) {
                 try {
                     Files.deleteIfExists(directory.resolve(file));
                 } catch (IOException later) {
-                    // it harms nobody
+                    // a leftover file is harmless
                 }
             }
         }
@@ -230,7 +241,7 @@ public final class FileArea {
         }
     }
 
-    /** Removes a folder; what cannot be removed now is at the next start. */
+    /** Removes a folder. If that fails, it is removed at the next start. */
     public void remove(String folder) {
         Path unused = directory.resolve(folder);
         try {
@@ -239,7 +250,7 @@ public final class FileArea {
             }
             Files.deleteIfExists(unused);
         } catch (IOException later) {
-            // it harms nobody
+            // a leftover folder is harmless
         }
     }
 }

@@ -12,25 +12,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that files have other content, by their time and size. Whoever writes several is waited for: they count as changed
- * when they have been still from one look to the next. What is there at first counts as changed, because it may have changed
- * before somebody looked. One caller at a time, which may block.
+ * Detects changes to files by their modification time and size. A change is reported only after the files have been
+ * stable between two polls, so that a writer can finish updating all of them. The initial state counts as a change,
+ * because the files may have changed before the first poll. Not thread-safe; calls may block.
  */
 public final class FileWatch {
     private final Supplier<Collection<Path>> files;
     private Map<Path, Stamp> known = Map.of();
     private Map<Path, Stamp> last = Map.of();
 
-    /** What changes with a file, or with who may read it. */
+    /** The attributes that change when a file's content or readability changes. */
     private record Stamp(
             FileTime modified, long size, @Nullable Object key, boolean readable) {}
 
-    /** @param files those that count at a moment */
+    /** @param files supplies the files that are currently watched */
     public FileWatch(Supplier<Collection<Path>> files) {
         this.files = files;
     }
 
-    /** Whether files have changed since this said so. */
+    /** Returns whether the files have changed since this method last returned true. */
     public boolean changed() {
         Map<Path, Stamp> before = last;
         last = stamps();
@@ -48,7 +48,7 @@ public final class FileWatch {
                 BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
                 stamps.put(file, new Stamp(now.lastModifiedTime(), now.size(), now.fileKey(), Files.isReadable(file)));
             } catch (IOException notThere) {
-                // then it is not among them, which is a change, too
+                // a missing file is omitted from the result, which also counts as a change
             }
         }
         return stamps;

@@ -12,10 +12,15 @@ import org.trestle.node.console.Request;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.Typed;
 
-/** The files that a command once installed, as they are now where they came from: a key, its certificate, perhaps a bundle. */
+/**
+ * The current content of the source files from which a command installed a key, its certificate and an optional bundle.
+ */
 record Followed(List<PkiFile> files) {
 
-    /** Where these files can be followed from now on; the operator is told of one that this node may not read. */
+    /**
+     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
+     * one of them.
+     */
     static List<String> sources(Request request, List<PkiFile> files) {
         List<String> sources = new ArrayList<>();
         for (PkiFile file : files) {
@@ -24,8 +29,9 @@ record Followed(List<PkiFile> files) {
                 return List.of();
             }
             if (!isReadable(place, file.bytes())) {
-                request.progress("this node's user may not read " + place + ", so type the command again when the"
-                        + " certificate is renewed; if it may, the node sees that by itself");
+                request.progress("this node's user may not read " + place
+                        + ", so run the command again when the certificate is renewed; with read access, the "
+                        + "node would reload it automatically");
                 return List.of();
             }
             sources.add(place);
@@ -41,7 +47,10 @@ record Followed(List<PkiFile> files) {
         }
     }
 
-    /** Whether all are there still, as far as this user can tell: many are deleted once they are installed. */
+    /**
+     * Returns whether all source files still exist, as far as this user can tell. Operators often delete them after
+     * installation.
+     */
     static boolean isThere(List<String> sources) {
         return !sources.isEmpty() && sources.stream().noneMatch(source -> Files.notExists(Typed.path(source)));
     }
@@ -54,7 +63,7 @@ record Followed(List<PkiFile> files) {
         return new Followed(files);
     }
 
-    /** What they make together; messages have their full names. */
+    /** Builds the identity from the files. Error messages contain their full paths. */
     ServerIdentity identity(Instant now) throws PkiException {
         return IdentityFiles.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
     }
@@ -68,7 +77,7 @@ record Followed(List<PkiFile> files) {
                 before.key(), before.certificate(), before.bundle(), area.install(named(before)), before.sources());
     }
 
-    /** As the operator knows them. */
+    /** Returns the files under the names that the operator knows. */
     private List<PkiFile> named(NodeState.Certificate installed) {
         List<PkiFile> named = new ArrayList<>(List.of(
                 new PkiFile(installed.key(), files.get(0).bytes()),

@@ -12,9 +12,9 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 
 /**
- * What a file holds: a certificate, a request for one, or something else in words.
+ * Describes one object in a file: a certificate, a certificate signing request, or something else.
  *
- * @param requestFor the subject of a request
+ * @param requestFor the subject of a certificate signing request
  */
 record Held(
         @Nullable String requestFor,
@@ -22,7 +22,7 @@ record Held(
         @Nullable List<String> names,
         @Nullable String words) {
 
-    /** What stands in a certificate beside its names. */
+    /** The fields of a certificate other than its alternative names. */
     private record Issued(String subject, String issuer, String serial, Instant from, Instant until, String sha256) {}
 
     static final Fields<Held> FIELDS = Fields.<Held>of()

@@ -11,7 +11,7 @@ import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 
-/** A key and its certificate as commands name them: {@code <key-file> <crt-file> [<crt-bundle>] [--force]}. */
+/** Loads the key and certificate that a command specifies as {@code <key-file> <crt-file> [<crt-bundle>] [--force]}. */
 public final class Identities {
     static final String FORCE = "--force";
 
@@ -24,28 +24,31 @@ public final class Identities {
     }
 
     /**
-     * Files that belong together.
+     * A matching set of files.
      *
-     * @param files the key's, the certificate's, and perhaps the bundle's
+     * @param files the key file, the certificate file and the optional bundle
      */
     public record Found(List<PkiFile> files, ServerIdentity identity) {
 
-        /** For all nodes, under the names that the operator knows. */
+        /** Returns the identity for replication to all nodes, with the file names that the operator knows. */
         public HostedDomain.Identity packed() {
             return DomainFiles.pack(identity, identity.keyFile(), identity.certificateFile(), identity.bundleFile());
         }
     }
 
-    /** Where these files can be followed; the operator is told of one that this node may not read. */
+    /**
+     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
+     * one of them.
+     */
     public static List<String> sources(Request request, Found found) {
         return Followed.sources(request, found.files());
     }
 
     /**
-     * Reads the files that the arguments from {@code first} on name, and fails when clients would refuse what is in them,
-     * unless that is forced.
+     * Reads the files named by the arguments from {@code first} on. Fails if clients would reject the certificate,
+     * unless the command is forced.
      *
-     * @param domain that clients come for; null when there is none in particular
+     * @param domain the domain that clients expect; null if there is no specific one
      */
     public Found find(Request request, int first, @Nullable String domain) throws ConsoleException, IOException {
         List<PkiFile> found = new ArrayList<>();
@@ -57,9 +60,8 @@ public final class Identities {
             ServerIdentity identity = identity(found);
             List<String> objections = preflight.objections(identity, domain, Instant.now());
             if (!objections.isEmpty() && !request.has(FORCE)) {
-                throw new ConsoleException(
-                        "clients would refuse " + identity.certificateFile() + ": " + String.join("; ", objections)
-                                + "; nothing was changed (" + FORCE + " takes it nevertheless)");
+                throw new ConsoleException("clients would refuse " + identity.certificateFile() + ": "
+                        + String.join("; ", objections) + "; nothing was changed (" + FORCE + " installs it anyway)");
             }
             String doubt = Objections.doubt(identity, Instant.now());
             if (doubt != null) {
@@ -71,7 +73,10 @@ public final class Identities {
         }
     }
 
-    /** What is locked here, and was unlocked on the node with "pki unlock", is taken from there. */
+    /**
+     * Builds the identity. For an encrypted file, it uses the copy that "pki unlock" stored on the node, if there is
+     * one.
+     */
     private ServerIdentity identity(List<PkiFile> found) throws PkiException {
         PkiFile locked = found.get(0);
         found.set(0, unlocked(locked, LockedKey.KEY));
@@ -80,7 +85,8 @@ public final class Identities {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            locked.key(); // says so when it is locked: what is on the node under this name was another key
+            locked.key(); // throws if the key is encrypted; in that case the node's file of the same name was a
+            // different key
             throw unusable;
         }
     }
@@ -92,10 +98,11 @@ public final class Identities {
     }
 
     /**
-     * Tells the names that the node's own certificate lacks, although clients of the primary domain can connect.
+     * Warns about names that the node's certificate lacks even though clients of the primary domain can connect.
      *
-     * @param published what "dns expected" calls the node when it is known by an address alone; null while there is no domain
-     * @param domains that have no certificate of their own
+     * @param published the host name that "dns expected" assigns to a node that has only an address; null while there
+     *     is no domain
+     * @param domains the domains that have no certificate of their own
      */
     public void tellMissing(Request request, Found found, @Nullable String published, List<String> domains) {
         ServerIdentity own = found.identity();
@@ -103,9 +110,9 @@ public final class Identities {
         if (missing != null) {
             request.progress(missing);
         } else if (preflight.host() == null && published != null && !own.covers(published)) {
-            request.progress(
-                    "the certificate " + own.certificateFile() + " is not for " + published
-                            + ", as \"trestle dns expected\" calls this node: call bridges and browsers that come by this name refuse it");
+            request.progress("the certificate " + own.certificateFile() + " is not for " + published
+                    + ", this node's name in \"trestle dns expected\": call bridges and browsers that use "
+                    + "this name refuse it");
         }
         domains.stream()
                 .filter(domain -> !own.covers(domain))
@@ -114,7 +121,7 @@ public final class Identities {
                         + " <key> <crt>\" gives the domain one of its own"));
     }
 
-    /** Keeps the files on the node, and remembers where they came from when they can be read there again. */
+    /** Stores the files on the node, and records their source paths if the node can read them there. */
     public NodeState.Certificate install(Request request, Found found) throws ConsoleException {
         List<PkiFile> installed = found.files();
         try {

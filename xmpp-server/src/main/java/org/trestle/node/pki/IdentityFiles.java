@@ -15,15 +15,15 @@ import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 
-/** Files that make an identity together: a key, its certificate, and perhaps a bundle with those that lead to its root. */
+/** Builds an identity from a key file, a certificate file and an optional bundle of CA certificates. */
 public final class IdentityFiles {
     private IdentityFiles() {}
 
     /**
-     * Puts an identity together: the certificate that is the key's, wherever it stands, and those that lead to its root. Fails
-     * when the key belongs to none, or cannot be used.
+     * Builds an identity from the certificate that matches the key, at any position in the files, and its issuer chain.
+     * Fails if no certificate matches the key or the key is unusable.
      *
-     * @param now of several certificates with the key, the one that is valid longest from now on counts
+     * @param now the current time; if several certificates match, the currently valid one that expires last is used
      */
     public static ServerIdentity read(PkiFile key, PkiFile certificate, @Nullable PkiFile bundle, Instant now)
             throws PkiException {
@@ -34,9 +34,9 @@ public final class IdentityFiles {
                 .orElseThrow();
         KeyKind kind = KeyKind.of(own.getSubjectPublicKeyInfo().getAlgorithm());
         if (kind.use() == KeyKind.Use.NOBODY) {
-            throw new PkiException("the key " + key.name() + " is of " + kind.name()
-                    + ", which TLS cannot use here; \"pki csr\" makes a key that every client knows, and a request"
-                    + " for its certificate");
+            throw new PkiException("the key " + key.name() + " uses " + kind.name()
+                    + ", which TLS cannot use here; \"pki csr\" creates a key that every client supports, "
+                    + "and a request for its certificate");
         }
         List<X509Certificate> given = new ArrayList<>(certificate.readable());
         if (bundle != null) {
@@ -59,7 +59,7 @@ public final class IdentityFiles {
         }
     }
 
-    /** The certificates that are the key's, at least one; fails when it belongs to none. */
+    /** Returns the certificates that match the key. Fails if there are none. */
     static List<X509CertificateHolder> ofKey(PkiFile key, PkiFile certificate, @Nullable PkiFile bundle)
             throws PkiException {
         PrivateKeyInfo secret = key.key();
@@ -72,7 +72,7 @@ public final class IdentityFiles {
                 .toList();
         if (own.isEmpty()) {
             throw new PkiException("the key " + key.name() + " does not belong to the certificate " + certificate.name()
-                    + ": take the key that the request for this certificate was made with");
+                    + ": use the key with which this certificate was requested");
         }
         return own;
     }

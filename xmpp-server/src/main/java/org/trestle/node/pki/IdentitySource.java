@@ -11,8 +11,8 @@ import org.trestle.node.pki.FileArea.Role;
 import org.trestle.node.settings.NodeState;
 
 /**
- * Where a service takes its key and certificate from: what a command installed, else what the configuration names, else what
- * the service has without either. Used by one thread at a time; only {@link #concern} is for all.
+ * Provides the key and certificate of a service. In order of precedence, they come from a console command, the
+ * configuration or the service's fallback. Only {@link #concern} is thread-safe.
  */
 public final class IdentitySource {
     private static final Logger log = LoggerFactory.getLogger(IdentitySource.class);
@@ -22,13 +22,13 @@ public final class IdentitySource {
     private volatile @Nullable Concern unfollowed;
 
     /**
-     * What it works with.
+     * The dependencies of this class.
      *
-     * @param whose in words, as {@code the node's}
-     * @param about for programs, as {@link Concern#about}
-     * @param files where commands install; null where there are none
-     * @param configured files of the configuration
-     * @param fallback what there is without either
+     * @param whose the owner in messages, such as {@code the node's}
+     * @param about the machine-readable owner, as in {@link Concern#about}
+     * @param files the file area in which commands install certificates; null if there are no commands
+     * @param configured the files named in the configuration
+     * @param fallback the identity to use if none is installed or configured
      */
     public record Parts(
             String whose,
@@ -39,7 +39,7 @@ public final class IdentitySource {
             Preflight preflight,
             Supplier<Instant> clock) {}
 
-    /** Makes or finds an identity. */
+    /** Creates or loads the fallback identity. */
     @FunctionalInterface
     public interface Fallback {
         ServerIdentity identity() throws PkiException;
@@ -49,7 +49,7 @@ public final class IdentitySource {
         this.parts = parts;
     }
 
-    /** What counts now; fails when it cannot be used. */
+    /** Loads the identity that currently applies. Fails if it is unusable. */
     public ServerIdentity read(NodeState.@Nullable Certificate installed) throws PkiException {
         ServerIdentity found = find(installed);
         concern = null;
@@ -68,9 +68,9 @@ public final class IdentitySource {
     }
 
     /**
-     * Reads the same files again, which may have been renewed; what is shown stays when they cannot be used.
+     * Reloads the same files, which may have been renewed. Keeps the current identity if they are unusable.
      *
-     * @param domain that clients come for; null when there is none in particular
+     * @param domain the domain that clients expect; null if there is no specific one
      */
     public ServerIdentity renew(
             NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
@@ -88,8 +88,8 @@ public final class IdentitySource {
     }
 
     /**
-     * Takes a copy of the files that were installed from where they came from, when they have other content now; null when
-     * there is nothing new that can be used.
+     * Installs a new copy of the source files if their content has changed. Returns null if there is no usable new
+     * content.
      */
     public NodeState.@Nullable Certificate follow(
             NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
@@ -117,22 +117,22 @@ public final class IdentitySource {
     private Concern notRenewed(ServerIdentity present, String why, @Nullable Concern before) {
         Concern found = notRenewed(parts.whose(), parts.about(), present, why);
         if (!found.equals(before)) {
-            log.warn("{} certificate stays as it is: {}", parts.whose(), why);
+            log.warn("{} certificate was not replaced: {}", parts.whose(), why);
         }
         return found;
     }
 
-    /** A new certificate that is of no use, while {@code present} goes on. */
+    /** Describes a new certificate that is unusable, so that {@code present} remains in use. */
     static Concern notRenewed(String whose, String about, ServerIdentity present, String why) {
         return new Concern(
                 Concern.Kind.NOT_RENEWED,
                 about,
-                whose + " certificate is not renewed, and the one from before is shown until "
+                whose + " certificate is not renewed, and the previous one remains in use until "
                         + present.certificate().getNotAfter().toInstant() + ": " + why,
-                "put a key and a certificate there that are right; they are read at once when they change");
+                "replace the files with a valid key and certificate; they are reloaded as soon as " + "they change");
     }
 
-    /** Why there is a newer certificate that is not shown; null when there is none. Any thread. */
+    /** Returns the reason why a newer certificate is not in use, or null if there is none. Thread-safe. */
     public @Nullable Concern concern() {
         Concern found = concern;
         return found == null ? unfollowed : found;
@@ -149,7 +149,7 @@ public final class IdentitySource {
                 now);
     }
 
-    /** What the configuration names; null when it names nothing. */
+    /** Loads the identity that the configuration names, or returns null if it names none. */
     public static @Nullable ServerIdentity configured(NodeConfig.Tls tls, Instant now) throws PkiException {
         if (tls.key() == null || tls.certificate() == null) {
             return null;

@@ -10,7 +10,7 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.Typed;
 
-/** A terminal whose operator has the files of the node's file area, too, by the names that {@code pki list} and SFTP show. */
+/** A terminal that also resolves file names in the node's file area, as shown by {@code pki list} and SFTP. */
 public record KeptFiles(Terminal terminal, FileArea area) implements Terminal {
     @Override
     public void out(String text) throws IOException {
@@ -27,7 +27,7 @@ public record KeptFiles(Terminal terminal, FileArea area) implements Terminal {
         terminal.err(text);
     }
 
-    /** The operator's own file, else the node's. */
+    /** Reads the operator's local file, or the node's file if there is no local one. */
     @Override
     public byte[] file(String name) throws IOException, ConsoleException {
         try {
@@ -58,7 +58,10 @@ public record KeptFiles(Terminal terminal, FileArea area) implements Terminal {
         return terminal.create(name, replace);
     }
 
-    /** Where the operator's own file is, also when this node cannot see it there; else the node's. */
+    /**
+     * Returns the path of the operator's local file, even if this node cannot access it, or otherwise the path of the
+     * node's file.
+     */
     @Override
     public @Nullable String place(String name) {
         String own = terminal.place(name);

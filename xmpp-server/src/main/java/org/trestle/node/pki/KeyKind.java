@@ -24,20 +24,20 @@ import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.bouncycastle.crypto.util.PublicKeyFactory;
 
 /**
- * What a key is, and what TLS can do with it.
+ * The type of a key and how widely TLS implementations support it.
  *
- * @param name in words
+ * @param name the description used in messages
  */
 record KeyKind(String name, Use use) {
     private static final Set<ASN1ObjectIdentifier> CURVES =
             Set.of(SECObjectIdentifiers.secp256r1, SECObjectIdentifiers.secp384r1, SECObjectIdentifiers.secp521r1);
 
-    /** Who can connect to a server with such a key. */
+    /** The clients that can connect to a server with such a key. */
     enum Use {
         EVERYBODY,
-        /** OpenSSL, GnuTLS and Java can; browsers and telephones cannot. */
+        /** OpenSSL, GnuTLS and Java can connect; browsers and phones cannot. */
         FEW,
-        /** Java cannot serve with it. */
+        /** Java cannot use the key for a server. */
         NOBODY
     }
 
@@ -56,17 +56,17 @@ record KeyKind(String name, Use use) {
             return new KeyKind("Ed448", Use.FEW);
         }
         if (!kind.equals(X9ObjectIdentifiers.id_ecPublicKey)) {
-            return new KeyKind("the kind " + kind, Use.NOBODY);
+            return new KeyKind("the algorithm " + kind, Use.NOBODY);
         }
         if (algorithm.getParameters() instanceof ASN1ObjectIdentifier curve) {
             String name = ECNamedCurveTable.getName(curve);
             return new KeyKind(
                     "the curve " + (name == null ? curve : name), CURVES.contains(curve) ? Use.EVERYBODY : Use.NOBODY);
         }
-        return new KeyKind("a curve that is written out instead of named", Use.NOBODY);
+        return new KeyKind("explicit curve parameters instead of a named curve", Use.NOBODY);
     }
 
-    /** Whether the private key belongs to the public one. */
+    /** Returns whether the private key matches the public key. */
     static boolean fits(PrivateKeyInfo secret, SubjectPublicKeyInfo open) {
         try {
             return fits(PrivateKeyFactory.createKey(secret), PublicKeyFactory.createKey(open));

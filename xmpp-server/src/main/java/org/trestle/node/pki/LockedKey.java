@@ -23,34 +23,40 @@ import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Private keys that are locked with a password: PKCS #8 (RFC 5958), the older form of OpenSSL, and PKCS #12 (RFC 7292) with
- * the certificates beside it.
+ * Decrypts password-protected private keys: PKCS #8 (RFC 5958), the legacy OpenSSL format, and PKCS #12 (RFC 7292)
+ * including its certificates.
  */
 public final class LockedKey {
-    /** Never registered: only the ciphers of such files are asked of it, and only when there is one. */
+    /**
+     * Holds the provider, which is never registered. It is loaded on first use and supplies only the ciphers for these
+     * files.
+     */
     private static final class Ciphers {
         static final BouncyCastleProvider ALL = new BouncyCastleProvider();
     }
 
-    /** The ending of an unlocked key's file, when what was locked is no key alone. */
+    /** The extension of the key file extracted from a PKCS #12 file. */
     public static final String KEY = ".key";
 
-    /** Likewise of the certificates that came with it. */
+    /** The extension of the certificate file extracted from a PKCS #12 file. */
     public static final String CERTIFICATE = ".crt";
 
-    /** Keys are made of the zeros that end a text, too; and without a letter these are all that there is. */
+    /**
+     * The empty password. PKCS #12 key derivation includes the string's terminating zero, which is all that an empty
+     * password contains.
+     */
     private static final char[] NO_PASSWORD = {0};
 
     private LockedKey() {}
 
     /**
-     * What was locked.
+     * The decrypted content.
      *
-     * @param certificates that came with the key
+     * @param certificates the certificates that were stored with the key
      */
     public record Unlocked(PrivateKeyInfo key, List<X509CertificateHolder> certificates) {}
 
-    /** Whether something in a file is a locked key. */
+    /** Returns whether a parsed object is an encrypted key. */
     public static boolean is(Object object) {
         return object instanceof PEMEncryptedKeyPair
                 || object instanceof PKCS8EncryptedPrivateKeyInfo
@@ -58,8 +64,8 @@ public final class LockedKey {
     }
 
     /**
-     * The name of the file that takes what is locked in this one: its own for a key, and with another ending for either part of
-     * PKCS #12. Null when nothing is locked.
+     * Returns the name of the file for the decrypted content: the same name for a key, or the name with {@code ending}
+     * for either part of a PKCS #12 file. Returns null if nothing is encrypted.
      */
     public static @Nullable String unlockedName(PkiFile file, String ending) throws PkiException {
         for (Object object : file.objects()) {
@@ -74,25 +80,28 @@ public final class LockedKey {
         return null;
     }
 
-    /** Unlocks the first locked key of a file. */
+    /** Decrypts the first encrypted key in a file. */
     public static Unlocked unlock(PkiFile file, char[] password) throws PkiException {
         for (Object object : file.objects()) {
             if (is(object)) {
                 return unlock(file.name(), object, password);
             }
         }
-        file.key(); // says so when it holds no key at all
+        file.key(); // throws if the file contains no key at all
         throw new PkiException(file.name() + " is not locked");
     }
 
-    /** What a PKCS #12 file holds that was saved without a password; null when it has one, or is none. */
+    /**
+     * Returns the content of a PKCS #12 file that has an empty password. Returns null if the file has a password or is
+     * not PKCS #12.
+     */
     public static @Nullable Unlocked unlockOpen(PkiFile file) throws PkiException {
         for (Object object : file.objects()) {
             if (object instanceof PKCS12PfxPdu both) {
                 try {
                     return unlock(file.name(), both, NO_PASSWORD);
                 } catch (PKCSException | PkiException | RuntimeException locked) {
-                    return null; // what the wrong key makes of a file may look like anything
+                    return null; // decrypting with the wrong key can cause any kind of parse error
                 }
             }
         }
@@ -127,7 +136,7 @@ public final class LockedKey {
                 .build(password);
         if (both.hasMac()
                 && !both.isMacValid(new JcePKCS12MacCalculatorBuilderProvider().setProvider(Ciphers.ALL), password)) {
-            throw new PKCSException("the password does not fit");
+            throw new PKCSException("wrong password");
         }
         List<PrivateKeyInfo> keys = new ArrayList<>();
         List<X509CertificateHolder> certificates = new ArrayList<>();
@@ -147,7 +156,7 @@ public final class LockedKey {
             }
         }
         if (keys.isEmpty()) {
-            throw new PkiException(what + " holds certificates alone, no private key; export it anew, with its key");
+            throw new PkiException(what + " holds only certificates, no private key; export it again with its key");
         }
         return new Unlocked(keys.get(0), certificates);
     }

@@ -14,23 +14,23 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
-/** Finds the file that an operator names: beside the operator, else on the node. */
+/** Resolves a file name that an operator gave: first among the operator's local files, then on the node. */
 public final class NamedFiles {
     private final FileArea area;
     private final Supplier<NodeState> state;
 
-    /** @param state of the node at a moment, which names what XMPP and the relay use */
+    /** @param state supplies the node's current state, which names the files that XMPP and the relay use */
     public NamedFiles(FileArea area, Supplier<NodeState> state) {
         this.area = area;
         this.state = state;
     }
 
-    /** What the node keeps. */
+    /** Returns the node's file area. */
     FileArea area() {
         return area;
     }
 
-    /** By its name, without directories from then on. */
+    /** Finds a file. The result's name has no directory part. */
     public PkiFile find(Terminal terminal, String name) throws IOException, ConsoleException {
         try {
             return new PkiFile(name.substring(name.lastIndexOf('/') + 1), terminal.file(name), terminal.place(name));
@@ -69,8 +69,8 @@ public final class NamedFiles {
     }
 
     /**
-     * What XMPP and the relay use, by its name; when there is another file of that name, with whose it is: {@code
-     * turn/fullchain.pem}.
+     * Returns the files that XMPP and the relay use, by name. If a different file has the same name, the name is
+     * prefixed with its service, as in {@code turn/fullchain.pem}.
      */
     private Map<String, PkiFile> installed() throws PkiException {
         Map<String, PkiFile> found = new LinkedHashMap<>();

@@ -22,14 +22,14 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 
 /**
- * Which certificate the node shows: what {@code xmpp certs} installed, else what the configuration names, else its own
- * self-signed one; and for a domain that brought its own, that.
+ * Selects the certificates that the node presents. In order of precedence, it uses the one installed with {@code xmpp
+ * certs}, the configured one, or a self-signed one. A domain that has its own certificate uses that instead.
  */
 public final class NodeKeys {
     private static final Logger log = LoggerFactory.getLogger(NodeKeys.class);
 
-    /** What replaces a certificate that clients refuse. */
-    public static final String CURE = "install one that clients take: \"xmpp certs <key> <crt> <bundle>\"";
+    /** The remedy for a certificate that clients reject. */
+    public static final String CURE = "install one that clients accept: \"xmpp certs <key> <crt> <bundle>\"";
 
     private final NodeConfig config;
     private final SharedSettings settings;
@@ -44,10 +44,10 @@ public final class NodeKeys {
     private volatile Map<String, ServerIdentity> domains = Map.of();
     private volatile List<Concern> concerns = List.of();
 
-    /** An authority that the node orders from by itself. */
+    /** A CA from which the node orders certificates automatically. */
     @FunctionalInterface
     public interface Issuer {
-        /** What it has issued; null when there is nothing. */
+        /** Returns the issued identity, or null if there is none. */
         @Nullable
         ServerIdentity issued(Instant now) throws PkiException;
     }
@@ -77,7 +77,7 @@ public final class NodeKeys {
         return issued == null ? selfSigned.identity(names(), published(), clock.get()) : issued;
     }
 
-    /** What TLS chooses from. */
+    /** Returns the keys from which TLS handshakes choose. */
     public ServerKeys keys() {
         return keys;
     }
@@ -87,7 +87,7 @@ public final class NodeKeys {
         return keys.own();
     }
 
-    /** What is wrong with the certificates that are shown. Any thread. */
+    /** Returns the problems with the certificates in use. Thread-safe. */
     public List<Concern> concerns() {
         List<Concern> all = new ArrayList<>();
         Expiry.ending(own(), domains, clock.get()).forEach(ending -> all.add(ending.concern()));
@@ -99,7 +99,10 @@ public final class NodeKeys {
         return all;
     }
 
-    /** Why clients refuse what they are shown for the domains that are served; empty when they do not. Any thread. */
+    /**
+     * Returns the reasons why clients would reject the certificates of the served domains, or an empty list.
+     * Thread-safe.
+     */
     public List<String> objections() {
         List<String> found = new ArrayList<>();
         for (String domain : served()) {
@@ -123,26 +126,31 @@ public final class NodeKeys {
         return served;
     }
 
-    /** Shows what {@code state} names; fails, with all as before, when that cannot be used. */
+    /** Activates the certificate that {@code state} names. Fails without changing anything if it is unusable. */
     public void load(NodeState state) throws PkiException {
         show(source.read(state.certificate()));
         judge();
         listeners.forEach(Runnable::run);
     }
 
-    /** What was installed, when its files have been renewed since; null when they were not, or cannot be used. */
+    /**
+     * Installs the renewed source files of the installed certificate. Returns null if they are unchanged or unusable.
+     */
     public NodeState.@Nullable Certificate follow(NodeState state) {
         return source.follow(state.certificate(), own(), domain());
     }
 
-    /** Reads all certificates again, and warns of those that end soon; what cannot be used takes no good one's place. */
+    /**
+     * Reloads all certificates and warns about those that expire soon. An unusable certificate never replaces a usable
+     * one.
+     */
     public void renew(NodeState state) {
         show(source.renew(state.certificate(), own(), domain()));
         judge();
         listeners.forEach(Runnable::run);
     }
 
-    /** Calls {@code read} after each time that certificates were read again, on the thread that did. */
+    /** Calls {@code read} after each reload of the certificates, on the thread that reloaded them. */
     public void onReload(Runnable read) {
         listeners.add(read);
     }
@@ -156,7 +164,8 @@ public final class NodeKeys {
                     byDomain.put(domain.name(), DomainFiles.unpack(identity, clock.get()));
                 } catch (PkiException unusable) {
                     log.warn(
-                            "the certificate of the domain {} cannot be used, the node's own serves it: {}",
+                            "the certificate of the domain {} cannot be used, so the node's certificate is "
+                                    + "presented instead: {}",
                             domain.name(),
                             unusable.getMessage());
                 }
@@ -164,7 +173,7 @@ public final class NodeKeys {
         }
         if (!fresh.equals(own())) {
             log.info(
-                    "the certificate {} (until {}) is shown from now on",
+                    "now using the certificate {} (valid until {})",
                     fresh.certificateFile(),
                     fresh.certificate().getNotAfter().toInstant());
         }
@@ -173,7 +182,7 @@ public final class NodeKeys {
         expiry.due(fresh, byDomain, clock.get()).forEach(warning -> log.warn("{}", warning));
     }
 
-    /** Takes time, so what it finds is kept. */
+    /** Checks the certificates. This is slow, so the result is cached. */
     private void judge() {
         Instant now = clock.get();
         List<Concern> found = new ArrayList<>();
@@ -190,7 +199,7 @@ public final class NodeKeys {
                         domain.equals(domain())
                                 ? CURE
                                 : "\"xmpp multi_domain add " + domain
-                                        + " <key> <crt>\" gives the domain one that they take"));
+                                        + " <key> <crt>\" gives the domain one that they accept"));
             }
         }
         String missing = preflight.missingName(own());
@@ -199,7 +208,7 @@ public final class NodeKeys {
                     Concern.Kind.NAME_MISSING,
                     String.valueOf(preflight.host()),
                     missing,
-                    "have a certificate made for the domain and for this name, and type \"xmpp certs <key> <crt>\""));
+                    "obtain a certificate for both the domain and this name, and run \"xmpp certs <key> " + "<crt>\""));
         }
         found.stream()
                 .filter(each -> !concerns.contains(each))
@@ -213,7 +222,7 @@ public final class NodeKeys {
         return shared == null ? config.domain() : shared;
     }
 
-    /** The names of the self-signed certificate: the domains, then how this node is reached. */
+    /** Returns the names for the self-signed certificate: the domains, followed by this node's host name or address. */
     private List<String> names() {
         Set<String> names = new LinkedHashSet<>();
         String domain = domain();
@@ -225,7 +234,9 @@ public final class NodeKeys {
         return List.copyOf(names);
     }
 
-    /** By which call bridges and people come when the zone has what "dns expected" prints. */
+    /**
+     * Returns the host name that call bridges and users use if the DNS zone contains the records from "dns expected".
+     */
     private List<String> published() {
         String domain = domain();
         return domain == null || preflight.host() != null

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 
-/** Why clients would not connect to a server with some certificate, although key and certificate are in order. */
+/** Finds the reasons why clients would reject a certificate even though it matches its key. */
 public final class Objections {
     private static final String FOR_SERVERS = "1.3.6.1.5.5.7.3.1";
     private static final String FOR_ANYTHING = "2.5.29.37.0";
@@ -21,9 +21,9 @@ public final class Objections {
     private Objections() {}
 
     /**
-     * In words that go on after the certificate's name; none when every client can connect.
+     * Returns the reasons as phrases that follow the certificate's name, or an empty list if every client can connect.
      *
-     * @param domain that clients come for, in ASCII; null when there is none in particular
+     * @param domain the domain that clients expect, in ASCII; null if there is no specific one
      */
     public static List<String> to(ServerIdentity identity, @Nullable String domain, Instant now) {
         List<String> found = new ArrayList<>();
@@ -37,8 +37,8 @@ public final class Objections {
         String missing = identity.chain().size() > 1 ? null : Chain.missing(identity, now);
         if (missing != null) {
             found.add("the certificate of its issuer is missing (" + missing
-                    + "): add it to the file, or name its file as the third one; a root is not sent, but says that"
-                    + " nothing else is missing");
+                    + "): add it to the file, or give its file as the third argument; a root is not sent "
+                    + "to clients, but shows that the chain is complete");
         }
         if (!isForServers(own)) {
             found.add("it is not for servers (extended key usage)");
@@ -48,23 +48,23 @@ public final class Objections {
     }
 
     /**
-     * What nobody can tell from here: a chain that ends at an unknown issuer is complete when that is a company's own root, and
-     * broken when it is one more authority between. Null when there is no doubt.
+     * Returns a warning if the chain ends at an unknown issuer, otherwise null. This node cannot tell whether that
+     * issuer is a private root, which makes the chain complete, or a missing intermediate CA.
      */
     public static @Nullable String doubt(ServerIdentity identity, Instant now) {
         String missing = identity.chain().size() > 1 ? Chain.missing(identity, now) : null;
         return missing == null
                 ? null
                 : "the chain of " + identity.certificateFile() + " ends at " + missing
-                        + ", which is not known here; if clients do not have it as a root, its certificate is missing in the"
-                        + " file";
+                        + ", which is not known here; unless clients trust it as a root, add its certificate "
+                        + "to the file";
     }
 
     private static void validity(List<String> found, String what, X509Certificate certificate, Instant now) {
         Instant begin = certificate.getNotBefore().toInstant();
         Instant end = certificate.getNotAfter().toInstant();
         if (now.isAfter(end)) {
-            found.add(what + " has ended (" + end + ")");
+            found.add(what + " has expired (" + end + ")");
         } else if (now.isBefore(begin)) {
             found.add(what + " is not valid before " + begin + " (the clock here says " + now + ")");
         }
@@ -73,7 +73,7 @@ public final class Objections {
     private static void names(List<String> found, X509Certificate own, @Nullable String domain) {
         List<String> names = HostNames.of(own);
         if (names.isEmpty()) {
-            found.add("it names no host: clients read the subject alternative names alone, not the common name");
+            found.add("it names no host: clients check only the subject alternative names, not the common name");
         } else if (domain != null && !HostNames.covers(own, domain)) {
             found.add("it is for " + String.join(", ", names) + ", not for " + domain);
         }
@@ -94,15 +94,14 @@ public final class Objections {
                 KeyKind.of(SubjectPublicKeyInfo.getInstance(own.getPublicKey().getEncoded())
                         .getAlgorithm());
         if (kind.use() == KeyKind.Use.FEW) {
-            found.add(
-                    "its key is of " + kind.name() + ", which browsers, telephones and many other clients do not know");
+            found.add("its key uses " + kind.name() + ", which browsers, phones and many other clients do not support");
         }
         if (own.getPublicKey() instanceof RSAKey rsa && rsa.getModulus().bitLength() < LEAST_BITS) {
-            found.add("its key has " + rsa.getModulus().bitLength() + " bits, and clients want " + LEAST_BITS);
+            found.add("its key has " + rsa.getModulus().bitLength() + " bits, and clients require " + LEAST_BITS);
         }
         String signature = own.getSigAlgName().toUpperCase(Locale.ROOT);
         if (!Chain.isRoot(own) && (signature.startsWith("SHA1WITH") || signature.startsWith("MD"))) {
-            found.add("it is signed with " + own.getSigAlgName() + ", which clients take no longer");
+            found.add("it is signed with " + own.getSigAlgName() + ", which clients no longer accept");
         }
     }
 }

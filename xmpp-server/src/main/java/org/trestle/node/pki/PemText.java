@@ -8,11 +8,11 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.util.io.pem.PemObject;
 
-/** Writes keys and certificates as text (RFC 7468); {@link PkiFile} reads them. */
+/** Writes keys and certificates in PEM format (RFC 7468). {@link PkiFile} reads them. */
 public final class PemText {
     private PemText() {}
 
-    /** The text of keys (PKCS #8), certificates or requests. */
+    /** Encodes keys (PKCS #8), certificates or certificate signing requests. */
     public static byte[] write(Object... objects) {
         StringWriter text = new StringWriter();
         try (JcaPEMWriter writer = new JcaPEMWriter(text)) {

@@ -18,7 +18,9 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code pki …}: keys, requests and certificates in the node's file area. */
+/**
+ * The {@code pki} commands, which manage keys, certificate signing requests and certificates in the node's file area.
+ */
 public final class PkiCommands implements Capability {
     private static final String PASSWORD_FILE = "--password-file";
 
@@ -35,7 +37,7 @@ public final class PkiCommands implements Capability {
         this.files = files;
     }
 
-    /** What a {@code pki} command does; its own failures become the console's. */
+    /** The action of a {@code pki} command. Its PKI exceptions are converted to console errors. */
     private interface Step<R> {
         R run(Request request) throws PkiException, ConsoleException, IOException;
     }
@@ -57,29 +59,35 @@ public final class PkiCommands implements Capability {
                 change(
                         "pki csr",
                         "<basename> <attribute>…",
-                        "makes a key and a request: CN:… subjectAltName:a,b O:… OU:… L:… ST:… C:…",
+                        "creates a key and a certificate signing request: CN:… subjectAltName:a,b O:… OU:… "
+                                + "L:… ST:… C:…",
                         this::csr),
                 change(
                         "pki selfsigned",
                         "<basename> [<attribute>]…",
-                        "makes a key and a self-signed certificate",
+                        "creates a key and a self-signed certificate",
                         this::selfSigned),
-                look("pki inspect", "<file>", "shows what a file holds", OBJECTS, this::inspect),
+                look(
+                        "pki inspect",
+                        "<file>",
+                        "shows the contents of a key or certificate file",
+                        OBJECTS,
+                        this::inspect),
                 change(
                         "pki unlock",
                         "<key-file> [--password-file FILE]",
-                        "takes the password off a key; asks for it when no file is given",
+                        "removes the password from a key; prompts for it if no password file is given",
                         this::unlock),
                 look(
                         "pki match",
                         "<key-file> <crt-file>",
-                        "says whether a key belongs to a certificate",
+                        "checks whether a key belongs to a certificate",
                         Done.TOLD,
                         this::match),
                 look(
                         "pki verify",
                         "<crt-file> <crt-bundle> [<root>]",
-                        "says whether a certificate leads to a root",
+                        "checks whether a certificate chains to a root",
                         Done.TOLD,
                         this::verify));
     }
@@ -132,7 +140,7 @@ public final class PkiCommands implements Capability {
             files.area().path(base + ending);
             if (files.area().has(base + ending)) {
                 throw new ConsoleException(
-                        Obstacle.CONFLICT, "there is a file " + base + ending + " already; take another name");
+                        Obstacle.CONFLICT, "there is a file " + base + ending + " already; choose another name");
             }
         }
         return base;
@@ -142,7 +150,7 @@ public final class PkiCommands implements Capability {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         String name = LockedKey.unlockedName(file, LockedKey.KEY);
         if (name == null) {
-            LockedKey.unlock(file, new char[0]); // says what it is instead
+            LockedKey.unlock(file, new char[0]); // throws an exception that describes the actual content
             throw new ConsoleException(file.name() + " is not locked");
         }
         LockedKey.Unlocked unlocked = LockedKey.unlockOpen(file);
@@ -163,7 +171,10 @@ public final class PkiCommands implements Capability {
         return Done.of(lines.toArray(String[]::new));
     }
 
-    /** A file that has the name already is not lost: it may be the only copy of a key. */
+    /**
+     * Stores a file. An existing file of that name is kept under another name, because it may be the only copy of a
+     * key.
+     */
     private void keep(List<String> lines, String what, String name, PkiFile locked, byte[] content)
             throws PkiException {
         FileArea area = files.area();
@@ -175,7 +186,7 @@ public final class PkiCommands implements Capability {
                     number++;
                 }
                 area.store(name + "." + number, present);
-                lines.add("the file that was " + name + " is " + name + "." + number + " now");
+                lines.add("the existing file " + name + " was renamed to " + name + "." + number);
             }
         }
         lines.add(what + area.store(name, content));
@@ -219,8 +230,8 @@ public final class PkiCommands implements Capability {
                     .forEach(roots::add);
         }
         if (roots.isEmpty()) {
-            throw new ConsoleException(bundle.name()
-                    + " holds no root (a certificate that its own subject issued); name one as the third file");
+            throw new ConsoleException(
+                    bundle.name() + " holds no root (a self-signed certificate); give one as the third file");
         }
         others.addAll(chain.subList(1, chain.size()));
         Certificates.verify(chain.get(0), others, roots);

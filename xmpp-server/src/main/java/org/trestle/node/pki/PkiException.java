@@ -1,6 +1,6 @@
 package org.trestle.node.pki;
 
-/** A key, certificate or file that cannot be used; the message says which, why, and what to do. */
+/** Signals an unusable key, certificate or file. The message names it and states the reason and the remedy. */
 public final class PkiException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -15,10 +15,11 @@ import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of keys, certificates or requests, as an operator has it: {@link PkiReader} tells what it may look like.
+ * An operator's file of keys, certificates or certificate signing requests. {@link PkiReader} lists the supported
+ * formats.
  *
- * @param name how the operator knows it, for messages
- * @param place its full name on this machine; null when it has none
+ * @param name the name that the operator knows, for messages
+ * @param place the file's full path on this host; null if it has none
  */
 public record PkiFile(String name, byte[] bytes, @Nullable String place) {
 
@@ -26,7 +27,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
         this(name, bytes, null);
     }
 
-    /** Reads a file by its path, which is its name then. */
+    /** Reads a file and uses its path as its name. */
     public static PkiFile of(Path file) throws PkiException {
         try {
             return new PkiFile(file.toString(), Files.readAllBytes(file), file.toString());
@@ -37,7 +38,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
         }
     }
 
-    /** Everything that the file holds, in its order; at least one. */
+    /** Returns all objects in the file in order. The result is never empty. */
     public List<Object> objects() throws PkiException {
         return PkiReader.read(name, bytes);
     }
@@ -63,7 +64,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
         return new PkiException(name + " " + what + "; unlock it first: pki unlock " + name);
     }
 
-    /** All certificates in the order of the file; at least one. */
+    /** Returns all certificates in file order. The result is never empty. */
     public List<X509CertificateHolder> certificates() throws PkiException {
         List<Object> objects = objects();
         List<X509CertificateHolder> certificates = new ArrayList<>();
@@ -81,7 +82,10 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
         return certificates;
     }
 
-    /** {@link #certificates} for Java, without those that it cannot read: of keys, say, that it does not know. */
+    /**
+     * Returns {@link #certificates} as Java objects, omitting those that Java cannot parse, for example because of an
+     * unknown key type.
+     */
     public List<X509Certificate> readable() throws PkiException {
         List<X509Certificate> certificates = new ArrayList<>();
         CertificateException last = null;
@@ -101,13 +105,15 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
     private static String instead(List<Object> objects) {
         for (Object object : objects) {
             if (object instanceof PKCS10CertificationRequest) {
-                return ", but a request for one: an authority makes the certificate from it";
+                return ", but a certificate signing request: submit it to a certificate authority to obtain "
+                        + "the certificate";
             }
             if (object instanceof PrivateKeyInfo) {
                 return ", but a private key";
             }
             if (object instanceof X509CertificateHolder) {
-                return ", but a certificate; its key is where the request for it was made";
+                return ", but a certificate; its key is on the host where the certificate signing request "
+                        + "was created";
             }
             if (object instanceof PkiReader.Other other) {
                 return ", but \"" + other.label() + "\"";

@@ -36,9 +36,10 @@ import org.bouncycastle.pkcs.PKCS12PfxPdu;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
 /**
- * Finds what a file holds, whichever program has saved it. Text (RFC 7468) in any Unicode encoding, with whatever stands
- * around the blocks, with lines that are indented or end as on Windows; or the same things in DER: certificates ({@code
- * .cer}), bundles of them (PKCS #7, {@code .p7b}), keys (PKCS #1, PKCS #8, SEC 1), and both together (PKCS #12, {@code .pfx}).
+ * Parses key and certificate files from any program. It accepts PEM (RFC 7468) in any Unicode encoding, with
+ * surrounding text, indented lines or Windows line endings. It also accepts DER: certificates ({@code .cer}),
+ * certificate bundles (PKCS #7, {@code .p7b}), keys (PKCS #1, PKCS #8, SEC 1), and keys with certificates (PKCS #12,
+ * {@code .pfx}).
  */
 final class PkiReader {
     private static final String BEGIN = "-----BEGIN ";
@@ -48,10 +49,10 @@ final class PkiReader {
 
     private PkiReader() {}
 
-    /** A block of a kind that is of no use here, parameters of a key exchange, say. */
+    /** A PEM block of an unused type, such as key exchange parameters. */
     record Other(String label) {}
 
-    /** What the file holds; at least one. */
+    /** Returns the objects in the file. The result is never empty. */
     static List<Object> read(String name, byte[] bytes) throws PkiException {
         if (bytes.length == 0) {
             throw new PkiException(name + " is empty");
@@ -60,9 +61,9 @@ final class PkiReader {
             return der(name, bytes);
         }
         if ((bytes[0] & 0xff) == KEY_STORE_OF_JAVA && bytes.length > 1 && (bytes[1] & 0xff) == 0xed) {
-            throw new PkiException(
-                    name + " is a key store of Java (.jks); \"keytool -importkeystore -srckeystore " + name
-                            + " -destkeystore new.pfx -deststoretype PKCS12\" makes a file of it that \"pki unlock\" reads");
+            throw new PkiException(name + " is a Java key store (.jks); \"keytool -importkeystore -srckeystore " + name
+                    + " -destkeystore new.pfx -deststoretype PKCS12\" converts it to a file that \"pki "
+                    + "unlock\" reads");
         }
         String text = text(bytes);
         List<Object> objects = new ArrayList<>();
@@ -72,7 +73,10 @@ final class PkiReader {
         return objects.isEmpty() ? bare(name, text) : objects;
     }
 
-    /** With a byte order mark or without: every character that counts here has a zero byte in UTF-16. */
+    /**
+     * Decodes text with or without a byte order mark. UTF-16 is detectable because every PEM character has a zero byte
+     * in it.
+     */
     private static String text(byte[] bytes) {
         int first = bytes[0] & 0xff;
         int second = bytes.length > 1 ? bytes[1] & 0xff : 0xff;
@@ -95,10 +99,9 @@ final class PkiReader {
                 || end < 0
                 || text.substring(named, end).contains(BEGIN)) {
             throw new PkiException(name + " is damaged: a block that begins with \"" + BEGIN
-                    + kind.lines().findFirst().orElse("")
-                    + "\" has no end; was a part of the file lost?");
+                    + kind.lines().findFirst().orElse("") + "\" has no end; is the file truncated?");
         }
-        // Forms of web pages and variables of an environment lose the ends of lines.
+        // Web forms and environment variables lose or escape line breaks.
         int content = label + DASHES.length();
         String clean = BEGIN + kind + "-----\n"
                 + text.substring(content, end)
@@ -115,12 +118,13 @@ final class PkiReader {
                 return List.of(new Other(kind));
             }
             throw new PkiException(
-                    name + " is damaged: what stands in the block \"" + kind + "\" is none: " + unreadable.getMessage(),
+                    name + " is damaged: the content of the block \"" + kind + "\" is invalid: "
+                            + unreadable.getMessage(),
                     unreadable);
         }
     }
 
-    /** Without the lines that begin and end a block: some authorities send their certificates like that. */
+    /** Parses Base64 without BEGIN and END lines, which is how some CAs send certificates. */
     private static List<Object> bare(String name, String text) throws PkiException {
         try {
             byte[] decoded = Base64.getMimeDecoder().decode(text.strip());
@@ -128,7 +132,7 @@ final class PkiReader {
                 return der(name, decoded);
             }
         } catch (IllegalArgumentException notBase64) {
-            // then it is something else
+            // not Base64 either; reported below
         }
         throw new PkiException(
                 name + " holds neither keys nor certificates: no line -----BEGIN …----- (PEM), and no DER");
@@ -139,11 +143,12 @@ final class PkiReader {
             return kinds(kind(ASN1Sequence.getInstance(in.readObject())));
         } catch (IOException | RuntimeException unreadable) {
             throw new PkiException(
-                    name + " is no key and no certificate, or damaged: " + unreadable.getMessage(), unreadable);
+                    name + " is neither a key nor a certificate, or is damaged: " + unreadable.getMessage(),
+                    unreadable);
         }
     }
 
-    /** Each kind has its own beginning. */
+    /** Identifies the type of a DER object by its first elements. */
     private static Object kind(ASN1Sequence object) throws IOException {
         ASN1Encodable first = object.getObjectAt(0);
         ASN1Encodable second = object.getObjectAt(1);
@@ -178,7 +183,7 @@ final class PkiReader {
         }
     }
 
-    /** The same thing has one type, however it was written. */
+    /** Normalizes an object, so that its type does not depend on the file format. */
     private static List<Object> kinds(Object object) throws IOException {
         if (object instanceof PEMKeyPair pair) {
             return List.of(pair.getPrivateKeyInfo());

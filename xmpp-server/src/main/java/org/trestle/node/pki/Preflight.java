@@ -10,11 +10,11 @@ import org.trestle.net.TrialHandshake;
 import org.trestle.node.config.NodeConfig;
 
 /**
- * Looks at a certificate before it is shown, wherever it comes from: what clients would say, and then a handshake as they would
- * have it.
+ * Validates a certificate from any source before it is used. It applies the checks that clients make and then performs
+ * a trial handshake.
  *
- * @param tls who does the work on this node's ports
- * @param host the name of this node; null when it is known by an address, for which authorities rarely sign
+ * @param tls the TLS provider of this node's ports
+ * @param host the host name of this node; null if it has only an IP address, which CAs rarely certify
  */
 public record Preflight(ServerTls.Provider tls, @Nullable String host) {
 
@@ -25,9 +25,10 @@ public record Preflight(ServerTls.Provider tls, @Nullable String host) {
     }
 
     /**
-     * Why clients could not connect, in words that go on after the certificate's name; none when they can.
+     * Returns the reasons why clients could not connect, as phrases that follow the certificate's name, or an empty
+     * list.
      *
-     * @param domain that they come for; null when there is none in particular
+     * @param domain the domain that clients expect; null if there is no specific one
      */
     public List<String> objections(ServerIdentity identity, @Nullable String domain, Instant now) {
         List<String> found = Objections.to(identity, domain, now);
@@ -35,7 +36,7 @@ public record Preflight(ServerTls.Provider tls, @Nullable String host) {
         return failure == null ? found : List.of("a trial handshake with it fails: " + failure);
     }
 
-    /** Fails when clients would refuse {@code fresh}, and take what is shown now. */
+    /** Fails if clients would reject {@code fresh} but accept the current certificate. */
     public void renewal(ServerIdentity present, ServerIdentity fresh, @Nullable String domain, Instant now)
             throws PkiException {
         if (present.equals(fresh)) {
@@ -47,7 +48,7 @@ public record Preflight(ServerTls.Provider tls, @Nullable String host) {
         }
     }
 
-    /** What it means that the node's certificate lacks the node's name; null when it does not. */
+    /** Returns a warning if the node's certificate lacks the node's host name, otherwise null. */
     public @Nullable String missingName(ServerIdentity own) {
         return host == null || own.covers(host)
                 ? null

@@ -16,8 +16,8 @@ import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 
 /**
- * The certificate of a node that nobody gave one: {@code tls/self.crt} and {@code tls/self.key} (mode 0600) of the data
- * directory. Made at the first start, and again when the names change or it is about to end.
+ * The certificate of a node that has no other: {@code tls/self.crt} and {@code tls/self.key} (mode 0600) in the data
+ * directory. It is created at the first start, and again when the names change or it is about to expire.
  */
 public final class SelfSigned {
     private static final Duration BEFORE_THE_END = Duration.ofDays(30);
@@ -35,7 +35,10 @@ public final class SelfSigned {
         return identity(names, List.of(), now);
     }
 
-    /** @param more names for a new one; an old one may lack them, for some clients know it by its fingerprint */
+    /**
+     * @param more additional names for a new certificate; an existing one may lack them, because some clients pin its
+     *     fingerprint
+     */
     ServerIdentity identity(List<String> names, List<String> more, Instant now) throws PkiException {
         Path key = directory.resolve("self.key");
         Path certificate = directory.resolve("self.crt");

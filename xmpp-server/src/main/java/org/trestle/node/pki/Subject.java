@@ -14,10 +14,10 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 
 /**
- * Whom a certificate is for, as {@code CN:… subjectAltName:a,b O:… OU:… L:… ST:… C:… emailAddress:…} says it.
+ * The subject of a certificate, specified as {@code CN:… subjectAltName:a,b O:… OU:… L:… ST:… C:… emailAddress:…}.
  *
  * @param name the distinguished name
- * @param names DNS names, in ASCII, and addresses, the common name among them
+ * @param names the DNS names, in ASCII, and IP addresses, including the common name
  */
 public record Subject(X500Name name, List<String> names) {
     private static final List<String> ATTRIBUTES =
@@ -28,7 +28,9 @@ public record Subject(X500Name name, List<String> names) {
         names = names.stream().map(Subject::ascii).toList();
     }
 
-    /** A DNS name in its ASCII form, as certificates have it (RFC 5280 7.2); addresses as they are. */
+    /**
+     * Converts a DNS name to the ASCII form used in certificates (RFC 5280 section 7.2). IP addresses are unchanged.
+     */
     private static String ascii(String name) {
         return ADDRESS.matcher(name).matches() ? name : IDN.toASCII(name);
     }
@@ -41,7 +43,7 @@ public record Subject(X500Name name, List<String> names) {
         return new Subject(name, names);
     }
 
-    /** Reads attributes as {@code pki csr} takes them; the common name must be there. */
+    /** Parses the attributes of {@code pki csr}. The common name is required. */
     public static Subject parse(List<String> words) throws PkiException {
         Map<String, String> values = new LinkedHashMap<>();
         for (String word : words) {

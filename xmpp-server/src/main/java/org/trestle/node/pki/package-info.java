@@ -1,6 +1,7 @@
 /**
- * The node's keys and certificates for clients and components: making, reading, comparing, and the file area that the
- * console's {@code pki} commands work in. Values and files only; knows no stream. The {@code pki} commands are here, too.
+ * The keys and certificates that the node presents to clients and components. This package creates, parses and
+ * validates them, and contains the {@code pki} commands and their file area. It handles only values and files, not
+ * streams.
  */
 @NullMarked
 package org.trestle.node.pki;

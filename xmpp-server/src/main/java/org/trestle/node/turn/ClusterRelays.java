@@ -41,20 +41,24 @@ import org.trestle.xmpp.feature.ExternalServices.Login;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 
 /**
- * The relays of the cluster: tells the others of this node's, and clients of those that can be used. A relay can be used
- * when its node is up and it takes allocations. Looks when a node comes or goes or a table changes, and now and then; any thread may ask.
+ * Tracks the relays of the cluster. It announces this node's relay to the other nodes and offers the usable relays to
+ * clients. A relay is usable if its node is up and it accepts allocations. The view is refreshed periodically and
+ * whenever a node or a table changes. Thread-safe.
  */
 public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ClusterRelays.class);
     private static final Duration LOOK = Duration.ofSeconds(4);
 
-    /** After a change: all parts of this node know of it by then, and several are looked at together. */
+    /**
+     * The delay between a change and the refresh. It lets all components of this node see the change, and batches
+     * several changes.
+     */
     private static final Duration SOON = Duration.ofMillis(100);
 
-    /** A change of load that is worth telling, in percent. */
+    /** The change in load, in percentage points, that triggers a new announcement. */
     private static final int MUCH = 10;
 
-    /** This node's relay is told first while its load is below this: it is the nearest one. */
+    /** The load below which this node's relay is listed first, because it is the nearest one. */
     private static final int FULL = 90;
 
     private final Cluster cluster;
@@ -74,14 +78,14 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private volatile List<Service> services = List.of();
     private volatile Set<Integer> retired = Set.of();
 
-    /** A relay, its node's name, and whether it can be used. */
+    /** A relay, its node's name, and whether that node is up. */
     public record Known(RelayAddress relay, String name, boolean alive) {}
 
     /**
-     * Names of a relay; empty where there is none.
+     * The names of a relay. A name is empty if there is none.
      *
-     * @param certificate one that its certificate is for
-     * @param tlsHost what clients over TLS are told
+     * @param certificate a name that its certificate covers
+     * @param tlsHost the name advertised to TLS clients
      */
     public record Names(String certificate, String tlsHost) {}
 
@@ -93,9 +97,9 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /**
-     * Begins to look after the relays.
+     * Starts tracking the relays.
      *
-     * @param names of this relay at a moment
+     * @param names supplies the current names of this node's relay
      */
     public void begin(Supplier<@Nullable NodeRelay> relay, BooleanSupplier isDraining, Supplier<Names> names) {
         begin(() -> {
@@ -104,7 +108,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         });
     }
 
-    /** @param mine what to tell of this node's relay at a moment; null while it does not run */
+    /** @param mine supplies the current announcement of this node's relay, or null while it is not running */
     void begin(Supplier<@Nullable RelayAddress> mine) {
         own = mine;
         look();
@@ -162,12 +166,12 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         }
     }
 
-    /** Reads the tables and the membership again, and tells listeners when clients have to hear of it. */
+    /** Reloads the tables and the membership, and notifies listeners if clients need an update. */
     void refresh() {
         Map<NodeId, ClusterStatus.Peer> peers = new HashMap<>();
         cluster.status().peers().forEach(peer -> peers.put(peer.id(), peer));
         List<RelayAddress> relays = new ArrayList<>(tables.relays());
-        // What is written of this node's may be older than the relay itself.
+        // The stored row of this node's relay may be stale.
         relays.removeIf(relay -> relay.node().equals(cluster.self()));
         RelayAddress mine = own.get();
         if (mine != null) {
@@ -222,8 +226,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /**
-     * This node's relay is not what it was: counts here at once. Completes when the others can read of it too, or at once
-     * while they cannot be told; they are told later then.
+     * Applies a change of this node's relay locally at once and announces it. Completes when the other nodes can read
+     * the change, or immediately if it cannot be committed now; the announcement is then retried later.
      */
     public CompletionStage<Void> changed() {
         refresh();
@@ -232,12 +236,12 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
             return CompletableFuture.completedFuture(null);
         }
         return (wanted == null ? tables.withdraw(cluster.self()) : tables.announce(wanted)).exceptionally(failed -> {
-            log.debug("the cluster is told of the relay later: {}", failed.getMessage());
+            log.debug("announcing the relay to the cluster failed; will retry: {}", failed.getMessage());
             return null;
         });
     }
 
-    /** Writes this node's row when it is not as it should be, and removes rows of nodes that are no members. */
+    /** Updates this node's row if it is out of date, and removes the rows of nodes that are no longer members. */
     private void tell() {
         int wantedBefore = writesWanted.get();
         NodeId self = cluster.self();
@@ -289,13 +293,13 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                         wanted.load()));
     }
 
-    /** All that are known at this moment, this node's first. */
+    /** Returns all currently known relays, with this node's relay first. */
     public List<Known> all() {
         refresh();
         return known;
     }
 
-    /** Under which names, or else addresses, clients find the other nodes that are up. */
+    /** Returns the names, or otherwise the addresses, at which clients reach the other nodes that are up. */
     public List<String> otherNodes() {
         return known.stream()
                 .filter(each -> each.alive() && !each.relay().node().equals(cluster.self()))
@@ -310,7 +314,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 .toList();
     }
 
-    /** Where relayed ports of the cluster are. */
+    /** Returns the addresses and port ranges of the cluster's relays. */
     public List<RelayedPorts> relayedPorts() {
         List<RelayedPorts> ports = new ArrayList<>();
         for (Known each : known) {
@@ -324,12 +328,15 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return ports;
     }
 
-    /** Another node's relay for a client, the least loaded; null when there is none. */
+    /** Returns the least loaded relay of another node for a client, or null if there is none. */
     public @Nullable TransportAddress alternateFor(FiveTuple client) {
         return alternate(client, Integer.MAX_VALUE);
     }
 
-    /** The same, but only one that is not nearly full itself: clients are not sent to and fro. */
+    /**
+     * Like {@link #alternateFor}, but excludes relays that are nearly full, so that clients are not redirected back and
+     * forth.
+     */
     public @Nullable TransportAddress withRoomFor(FiveTuple client) {
         return alternate(client, FULL);
     }
@@ -352,7 +359,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return null;
     }
 
-    /** A name that the certificate of the relay at {@code alternate} is for; null if it is not known. */
+    /** Returns a name that the certificate of the relay at {@code alternate} covers, or null if none is known. */
     public @Nullable String nameAt(TransportAddress alternate) {
         String host = NetUtil.toAddressString(alternate.socketAddress().getAddress());
         return known.stream()
@@ -379,7 +386,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return login(name, tables.lifetime());
     }
 
-    /** Credentials for {@code name} that are good for so long; null when none can be had now. */
+    /** Issues credentials for {@code name} with the given lifetime, or returns null if none can be issued now. */
     public @Nullable Login login(String name, Duration lifetime) {
         Issued issued = tables.book().issue(name, lifetime, timers.now());
         return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());

@@ -11,8 +11,8 @@ import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Empties a relay: while it is on, new allocations are sent to another relay; it is over when none is left, or at its
- * deadline. Any thread.
+ * Drains a relay. During a drain, new allocations are redirected to another relay. The drain ends when no allocation is
+ * left or at its deadline. Thread-safe.
  */
 public final class Drain implements Alternates {
     private static final Duration LOOK = Duration.ofMillis(500);
@@ -23,10 +23,10 @@ public final class Drain implements Alternates {
     private volatile @Nullable Round round;
     private volatile boolean away;
 
-    /** One emptying; another object is another one. */
+    /** One drain. Drains are distinguished by identity. */
     private record Round(IntSupplier left, long until, Instant deadline) {}
 
-    /** @param over called once for each drain that was not ended before: it must not block */
+    /** @param over called once for each drain that completes without being cancelled; it must not block */
     public Drain(Timers timers, ClusterRelays relays, Runnable over) {
         this.timers = timers;
         this.relays = relays;
@@ -34,9 +34,9 @@ public final class Drain implements Alternates {
     }
 
     /**
-     * Begins; a drain that is under way is replaced.
+     * Starts a drain and replaces any drain in progress.
      *
-     * @param left allocations that remain
+     * @param left supplies the number of remaining allocations
      */
     public void begin(IntSupplier left, Duration most) {
         Round fresh = new Round(
@@ -45,7 +45,7 @@ public final class Drain implements Alternates {
         look(fresh);
     }
 
-    @SuppressWarnings("ReferenceEquality") // a round that was replaced may look at its clock no more
+    @SuppressWarnings("ReferenceEquality") // a drain that has been replaced must stop polling
     private void look(Round mine) {
         if (round != mine) {
             return;
@@ -57,22 +57,22 @@ public final class Drain implements Alternates {
         }
     }
 
-    /** New allocations are taken again. */
+    /** Cancels the drain, so that new allocations are accepted again. */
     public void end() {
         round = null;
     }
 
-    /** Whether the relay is to stop when its allocations have ended. */
+    /** Returns whether the relay will stop when its allocations have ended. */
     public boolean draining() {
         return round != null;
     }
 
-    /** Sends new allocations to other relays while {@code on}; this one goes on without an end. */
+    /** Redirects new allocations to other relays while {@code on} is true. This relay keeps running indefinitely. */
     public void turnAway(boolean on) {
         away = on;
     }
 
-    /** When it is over at the latest; null while there is none. */
+    /** Returns the deadline of the drain, or null if none is in progress. */
     public @Nullable Instant deadline() {
         Round now = round;
         return now == null ? null : now.deadline();

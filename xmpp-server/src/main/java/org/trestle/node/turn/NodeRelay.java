@@ -36,7 +36,7 @@ import org.trestle.turn.relay.RelayClock;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelaySettings;
 
-/** A relay that runs in this process, with the rules that a plan asks for. Any thread. */
+/** A relay that runs in this process, configured from a plan. Thread-safe. */
 public final class NodeRelay {
     private final RelayServer server;
     private final Parts parts;
@@ -46,9 +46,9 @@ public final class NodeRelay {
     private volatile Stay stay;
 
     /**
-     * Where it is.
+     * The current addresses of the relay.
      *
-     * @param relayed all addresses at which it has had relayed ports: allocations may still be there
+     * @param relayed all addresses on which it has ever had relayed ports, because allocations may remain on them
      */
     private record Stay(RelayPlan plan, Set<InetAddress> relayed, OwnAddresses watch) {}
 
@@ -63,12 +63,13 @@ public final class NodeRelay {
     }
 
     /**
-     * What a relay works with beside its plan.
+     * The dependencies of a relay other than its plan.
      *
      * @param realm 1 to 12 octets
-     * @param keys choose the certificate of each TLS and DTLS handshake
-     * @param services ports of this machine that peers never reach through the relay, beside the relay's own
-     * @param relays where the cluster's relays have their relayed ports
+     * @param keys selects the certificate for each TLS and DTLS handshake
+     * @param services the ports of this host, in addition to the relay's own, that clients must never reach through the
+     *     relay
+     * @param relays supplies the relay port ranges of the cluster's relays
      */
     public record Parts(
             String realm,
@@ -79,7 +80,7 @@ public final class NodeRelay {
             Set<Integer> services,
             Supplier<? extends Collection<RelayedPorts>> relays) {}
 
-    /** Opens the ports; fails with words about the first that cannot be had. */
+    /** Opens the ports. Fails with a message about the first port that cannot be bound. */
     public static CompletionStage<NodeRelay> start(RelayPlan plan, Parts parts) {
         TurnConfig config = plan.config();
         TurnConfig.Quotas limits = config.quotas();
@@ -130,10 +131,10 @@ public final class NodeRelay {
     }
 
     /**
-     * Moves to where another plan has it, while it runs: nothing happens to what is the same in both. One change follows the
-     * other.
+     * Moves the running relay to the addresses of another plan. Addresses in both plans are unaffected. Calls must not
+     * overlap.
      *
-     * @return how many allocations have ended: those of clients that send datagrams to an address that it has left
+     * @return the number of allocations that ended because their clients send datagrams to an address that was closed
      */
     public CompletionStage<Integer> move(RelayPlan next) {
         Stay before = stay;
@@ -150,10 +151,13 @@ public final class NodeRelay {
             return CompletableFuture.failedFuture(unusable);
         }
         own.addAll(relayed);
-        // First the rules: no peer is to reach a port in the moment in which it opens.
+        // Update the rules first, so that a new port is never reachable through the relay, even briefly.
         peers.machineHas(own);
         peers.relayHas(relayed, PlannedRelay.listening(next, parts));
-        return server.move(PlannedRelay.listeners(next), PlannedRelay.place(next), "the relay listens there no more")
+        return server.move(
+                        PlannedRelay.listeners(next),
+                        PlannedRelay.place(next),
+                        "the relay no longer listens on that address")
                 .whenComplete((ended, failure) -> {
                     if (failure == null) {
                         before.watch().stop();
@@ -174,12 +178,14 @@ public final class NodeRelay {
         return quotas;
     }
 
-    /** The relay range and how much of it is used. */
+    /** Returns the relay port range and its usage. */
     public PortPool ports() {
         return ports;
     }
 
-    /** How much of what it can take is taken, in percent: allocations or relayed ports, whichever there are fewer left of. */
+    /**
+     * Returns the load in percent: the utilization of the allocation quota or of the relay ports, whichever is higher.
+     */
     public int load() {
         return load(quotas.total(), quotas.most(), ports.inUse(), ports.size());
     }
@@ -197,7 +203,7 @@ public final class NodeRelay {
         return server.netCounters();
     }
 
-    /** Connections of clients over TCP, TLS and DTLS that are open now. */
+    /** Returns the number of open client connections over TCP, TLS and DTLS. */
     public int connections() {
         return server.connections();
     }
@@ -206,7 +212,7 @@ public final class NodeRelay {
         return server.bufferedBytes();
     }
 
-    /** All allocations of this moment. */
+    /** Returns a snapshot of all allocations. */
     public CompletionStage<List<AllocationView>> allocations() {
         ConcurrentLinkedQueue<AllocationView> views = new ConcurrentLinkedQueue<>();
         return server.onEachRelay(relay -> relay.forEach(views::add)).thenApply(all -> List.copyOf(views));
@@ -216,7 +222,10 @@ public final class NodeRelay {
         return allocations().thenApply(views -> RelayUsage.of(counters(), views));
     }
 
-    /** Takes a connection over that a shared port has accepted: {@link RelayServer#adopt(Channel, RelayServer.Adopted)}. */
+    /**
+     * Takes over a connection that a shared port has accepted; see {@link RelayServer#adopt(Channel,
+     * RelayServer.Adopted)}.
+     */
     public CompletionStage<Void> adopt(Channel channel, RelayServer.Adopted whose) {
         return server.adopt(channel, whose);
     }

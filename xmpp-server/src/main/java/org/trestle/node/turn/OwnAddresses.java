@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The addresses of this machine, looked up again and again: one that it gets later, by fail-over or from its network, is no
- * peer either. Any thread.
+ * Polls the addresses of this host, so that an address acquired later, through failover or from the network, is also
+ * denied as a peer. Thread-safe.
  */
 final class OwnAddresses {
     private static final Logger log = LoggerFactory.getLogger(OwnAddresses.class);
@@ -29,7 +29,7 @@ final class OwnAddresses {
         this.last = last;
     }
 
-    /** All of this moment that a relay with this plan must not take for somebody else's. */
+    /** Returns all current addresses that a relay with this plan must treat as local. */
     static Set<InetAddress> of(RelayPlan plan) throws ConsoleException {
         Set<InetAddress> own = new HashSet<>(plan.listen());
         RelayAddresses.ofThisMachine().stream()
@@ -39,7 +39,7 @@ final class OwnAddresses {
         return own;
     }
 
-    /** Those at which relayed ports are, or are seen from outside. */
+    /** Returns the local and public addresses of the relayed ports. */
     static Set<InetAddress> relayed(RelayPlan plan) {
         Set<InetAddress> relayed = new HashSet<>();
         for (InetAddress address : new InetAddress[] {plan.relayIpv4(), plan.relayIpv6(), plan.publicAddress()}) {
@@ -50,7 +50,9 @@ final class OwnAddresses {
         return relayed;
     }
 
-    /** Tells when they are others than {@code first}, until {@link #stop}. */
+    /**
+     * Calls {@code changed} whenever the addresses change, starting from {@code first}, until {@link #stop} is called.
+     */
     static OwnAddresses watch(RelayPlan plan, Set<InetAddress> first, Consumer<Set<InetAddress>> changed) {
         OwnAddresses watch = new OwnAddresses(plan, changed, first);
         watch.again();
@@ -66,17 +68,17 @@ final class OwnAddresses {
         });
     }
 
-    /** Looks now; one look follows the other, so they are never two at once. */
+    /** Polls once. Each poll schedules the next, so polls never overlap. */
     private void look() {
         try {
             Set<InetAddress> now = of(plan);
             if (!now.equals(last)) {
                 last = now;
                 changed.accept(now);
-                log.info("this machine's addresses have changed; the relay takes all of these for its own: {}", now);
+                log.info("this host's addresses have changed; the relay now treats these as local: {}", now);
             }
         } catch (ConsoleException unusable) {
-            log.debug("the relay goes on with the addresses that it knew: {}", unusable.getMessage());
+            log.debug("the relay keeps its previous list of local addresses: {}", unusable.getMessage());
         }
     }
 

@@ -16,7 +16,7 @@ import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A plan in the words of the relay's own parts. */
+/** Converts a plan into the settings of the relay module. */
 final class PlannedRelay {
     private static final int DEFAULT_LIFETIME = 600;
     private static final int MOST_LIFETIME = 3600;
@@ -77,7 +77,10 @@ final class PlannedRelay {
                 plan.relayIpv4(), plan.relayIpv6(), told(plan, plan.relayIpv4()), told(plan, plan.relayIpv6()));
     }
 
-    /** What clients are told as the address of relayed ports: the public one of the same family, else the relay's. */
+    /**
+     * Returns the address advertised for relayed ports: the public address if it has the same family, otherwise the
+     * relay's local address.
+     */
     private static @Nullable TransportAddress told(RelayPlan plan, @Nullable InetAddress relay) {
         if (relay == null) {
             return null;
@@ -103,7 +106,7 @@ final class PlannedRelay {
                 parts.relays());
     }
 
-    /** Ports of this machine that peers never reach through the relay. */
+    /** Returns the ports of this host that clients must never reach through the relay. */
     static Set<Integer> listening(RelayPlan plan, NodeRelay.Parts parts) {
         Set<Integer> listening = new HashSet<>(parts.services());
         listening.add(plan.port());

@@ -5,10 +5,10 @@ import java.util.Map;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.journal.RelayUsage;
 
-/** How often a cause or a kind of drop has occurred. */
+/** The count of one refusal cause or drop reason. */
 record RefusalCount(String word, long count) {
 
-    /** What has occurred at all: refusals, then drops, by their words. */
+    /** Returns the non-zero counts by label: refusals first, then drops. */
     static Map<String, RefusalCount> of(RelayUsage usage) {
         Map<String, RefusalCount> counts = new LinkedHashMap<>();
         usage.refusals().forEach((refusal, count) -> add(counts, RelayJournal.word(refusal), count));

@@ -5,18 +5,19 @@ import org.trestle.node.turn.TurnConfig.PortRange;
 import org.trestle.turn.relay.Transport;
 
 /**
- * A node's relay, as clients reach it.
+ * The addresses and state of a node's relay, as announced to the cluster.
  *
- * @param host address or name
- * @param port for UDP and TCP
- * @param tlsPort for TLS; 0 when there is none
- * @param sharedPort a port that the node shares with XMPP, for TCP and TLS; 0 when there is none
- * @param taking false while it takes no new allocations
- * @param relayPorts the range of its relayed ports
- * @param certificateName a name that the certificate of its TLS and DTLS is for; empty when there is none, or the node does
- *     not tell
- * @param tlsHost the name that clients over TLS are told; empty for the {@code host}
- * @param load allocations in percent of what it may have; told when it has changed much, so it can be half a minute old
+ * @param host its address or name
+ * @param port the port for UDP and TCP
+ * @param tlsPort the port for TLS; 0 if there is none
+ * @param sharedPort a port shared with XMPP, for TCP and TLS; 0 if there is none
+ * @param taking false while it refuses new allocations
+ * @param relayPorts its relay port range
+ * @param certificateName a name that its TLS and DTLS certificate covers; empty if there is none or the node does not
+ *     announce one
+ * @param tlsHost the name advertised to TLS clients; empty to use {@code host}
+ * @param load its allocations as a percentage of its capacity; only large changes are announced, so the value can be
+ *     half a minute old
  */
 public record RelayAddress(
         NodeId node,
@@ -29,15 +30,15 @@ public record RelayAddress(
         String certificateName,
         String tlsHost,
         int load) {
-    /** Where clients over TLS are sent. */
+    /** Returns the host advertised to TLS clients. */
     public String secured() {
         return tlsHost.isEmpty() ? host : tlsHost;
     }
 
     /**
-     * Where a client finds this relay; 0 when it does not.
+     * Returns the port at which a client reaches this relay, or 0 if there is none.
      *
-     * @param shared whether the client comes by a shared port, which may be the only way out that it has
+     * @param shared whether the client uses a shared port, which may be the only port that its firewall allows
      */
     int portFor(Transport transport, boolean shared) {
         boolean there = shared && sharedPort != 0;

@@ -14,21 +14,22 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 
-/** Finds out which addresses of this machine a relay uses. */
+/** Determines which addresses of this host a relay uses. */
 public final class RelayAddresses {
     private RelayAddresses() {}
 
-    /** Reads words that name addresses and interfaces. */
+    /** Resolves a list of addresses and interface names. */
     @FunctionalInterface
     public interface Resolver {
         List<InetAddress> addresses(List<String> words) throws ConsoleException;
     }
 
     /**
-     * Plans a relay.
+     * Plans the addresses of a relay.
      *
-     * @param usual where the node listens when nothing is said for the relay
-     * @param preferred how others reach the node; used for relayed ports when the relay listens on every address
+     * @param usual the node's listen address, which applies if none is set for the relay
+     * @param preferred the address at which others reach the node; used for relayed ports if the relay listens on all
+     *     addresses
      */
     public static RelayPlan plan(TurnConfig config, TurnState state, String usual, String preferred, Resolver resolver)
             throws ConsoleException {
@@ -50,7 +51,7 @@ public final class RelayAddresses {
         if (outer != null && (outer instanceof Inet4Address ? ipv4 : ipv6) == null) {
             String family = outer instanceof Inet4Address ? "IPv4" : "IPv6";
             throw new ConsoleException("the relay has no " + family + " address that " + publicAddress
-                    + " could stand for; \"turn listen\" names its addresses");
+                    + " could map to; \"turn listen\" sets its addresses");
         }
         return new RelayPlan(
                 words,
@@ -65,8 +66,8 @@ public final class RelayAddresses {
     }
 
     /**
-     * "Every address" becomes each one of them: an answer has to come from the address that was asked, which one socket for
-     * all addresses cannot promise.
+     * Expands a wildcard address to all addresses of this host. A response must come from the address that received the
+     * request, which a wildcard socket cannot guarantee.
      */
     private static List<InetAddress> everyOne(List<InetAddress> named) throws ConsoleException {
         Set<InetAddress> all = new LinkedHashSet<>();
@@ -80,7 +81,7 @@ public final class RelayAddresses {
         return List.copyOf(all);
     }
 
-    /** The addresses of this machine, those that others can reach first. */
+    /** Returns the addresses of this host, with loopback addresses last. */
     public static List<InetAddress> ofThisMachine() throws ConsoleException {
         try {
             List<InetAddress> outside = new ArrayList<>();

@@ -12,7 +12,10 @@ import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.turn.probe.ProbeVerdict.Outcome;
 
-/** Whether media gets through: sends a packet through this node's relay and each other one, and back. Blocks. */
+/**
+ * Checks that media can be relayed by sending a packet through this node's relay and each other relay, and back.
+ * Blocking.
+ */
 final class RelayFindings {
     private static final Set<Purpose> MEDIA = Set.of(Purpose.MEDIA);
 
@@ -33,13 +36,17 @@ final class RelayFindings {
         }
         if (alive.isEmpty()) {
             return List.of(new Finding(
-                    Layer.SERVICE, MEDIA, "no node relays: " + here.words(), "type \"turn enable\" on each node"));
+                    Layer.SERVICE,
+                    MEDIA,
+                    "no node runs a relay: " + here.words(),
+                    "type \"turn enable\" on each node"));
         }
         Known first = alive.get(0);
         for (Known other : alive.size() == 1 ? alive : alive.subList(1, alive.size())) {
             for (Probed probed : turn.probe(first.name(), other.name(), List.of(Way.UDP))) {
                 if (probed.verdict().outcome() != Outcome.RELAYED) {
-                    return List.of(broken(probed, other)); // the next one would take as long
+                    return List.of(
+                            broken(probed, other)); // stop here, because each further probe would take as long to fail
                 }
             }
         }
@@ -57,16 +64,17 @@ final class RelayFindings {
                     Layer.NETWORK,
                     MEDIA,
                     probed.verdict().words(),
-                    "let " + silent.way() + " to port " + silent.address().getPort() + " of " + silent.name()
-                            + " through, and see that \"turn public-ip\" there is the address that others reach;"
-                            + " \"turn probe\" shows each way");
+                    "allow " + silent.way() + " to port " + silent.address().getPort() + " of " + silent.name()
+                            + " in the firewall, and check that \"turn public-ip\" there is the address that "
+                            + "others reach; \"turn probe\" tests each transport");
         }
         return new Finding(
                 Layer.NETWORK,
                 MEDIA,
                 probed.verdict().words(),
-                "let UDP to and from the ports " + other.relay().relayPorts().first() + "-"
-                        + other.relay().relayPorts().last() + " through, in both directions, and see that"
-                        + " \"turn public-ip\" is the address that others reach; \"turn probe\" shows each way");
+                "allow UDP to and from the ports " + other.relay().relayPorts().first() + "-"
+                        + other.relay().relayPorts().last()
+                        + " in the firewall, and check that \"turn public-ip\" is the address that others "
+                        + "reach; \"turn probe\" tests each transport");
     }
 }

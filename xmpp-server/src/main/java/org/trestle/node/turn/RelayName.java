@@ -19,14 +19,18 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.HostName;
 
 /**
- * Finds the name that leads to this node's relay among those of its certificate: clients over TLS want a name, and nodes may
- * share a certificate with all of their names. Looks them up again and again, on a thread of its own.
+ * Finds the name in the relay's certificate that resolves to this node's relay. TLS clients need a name, and several
+ * nodes may share a certificate that lists all of their names. The lookup is repeated periodically on a dedicated
+ * thread.
  */
 public final class RelayName implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RelayName.class);
     private static final Duration AGAIN = Duration.ofMinutes(5);
 
-    /** More names than certificates of servers have; each costs a question in DNS. */
+    /**
+     * The maximum number of names to try, which exceeds that of typical server certificates. Each name costs a DNS
+     * query.
+     */
     private static final int MOST = 32;
 
     private final Supplier<List<String>> names;
@@ -40,15 +44,15 @@ public final class RelayName implements AutoCloseable {
     });
     private volatile String found = "";
 
-    /** Looks a name up; may block. */
+    /** Resolves a name. May block. */
     @FunctionalInterface
     public interface Resolver {
         InetAddress[] addresses(String name) throws UnknownHostException;
     }
 
     /**
-     * @param names of the certificate, at each moment
-     * @param plan of the relay that runs; null while none does
+     * @param names supplies the current names of the certificate
+     * @param plan supplies the plan of the running relay, or null while none is running
      */
     public RelayName(
             Supplier<List<String>> names, Supplier<@Nullable RelayPlan> plan, Resolver resolver, Timers timers) {
@@ -58,7 +62,7 @@ public final class RelayName implements AutoCloseable {
         this.timers = timers;
     }
 
-    /** Looks now, and from time to time from then on. */
+    /** Starts a lookup now and repeats it periodically. */
     public void begin() {
         look();
         timers.after(AGAIN, () -> {
@@ -68,7 +72,7 @@ public final class RelayName implements AutoCloseable {
         });
     }
 
-    /** Looks now: the certificate or the relay's address has changed. */
+    /** Starts a lookup now, because the certificate or the relay's address has changed. */
     public void look() {
         try {
             thread.execute(this::search);
@@ -77,7 +81,7 @@ public final class RelayName implements AutoCloseable {
         }
     }
 
-    /** A name of the certificate that leads to this relay; empty when none is known to. */
+    /** Returns a name in the certificate that resolves to this relay, or an empty string if none is known. */
     public String found() {
         return found;
     }
@@ -89,12 +93,12 @@ public final class RelayName implements AutoCloseable {
         }
         String now = search(where, names.get(), resolver);
         if (!now.equals(found)) {
-            log.info("clients are told {} for TURN over TLS", now.isEmpty() ? "the relay's address" : now);
+            log.info("advertising {} to clients for TURN over TLS", now.isEmpty() ? "the relay's address" : now);
             found = now;
         }
     }
 
-    /** The first of {@code names} that leads to a relay with this plan; empty when none does. */
+    /** Returns the first of {@code names} that resolves to a relay with this plan, or an empty string. */
     static String search(RelayPlan where, List<String> names, Resolver resolver) {
         Set<InetAddress> ours = new HashSet<>(where.listen());
         ours.add(where.reached());
@@ -110,11 +114,11 @@ public final class RelayName implements AutoCloseable {
 
     private static boolean leadsTo(Set<InetAddress> ours, String name, Resolver resolver) {
         try {
-            // Machines often have their own name at a loopback address, in /etc/hosts.
+            // Hosts often map their own name to a loopback address in /etc/hosts.
             return Arrays.stream(resolver.addresses(name))
                     .anyMatch(address -> ours.contains(address) || address.isLoopbackAddress());
         } catch (UnknownHostException nowhere) {
-            log.debug("{} leads nowhere", name);
+            log.debug("{} does not resolve", name);
             return false;
         }
     }

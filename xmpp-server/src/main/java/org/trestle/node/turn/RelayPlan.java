@@ -6,17 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a relay is to be, in addresses of this machine.
+ * The local addresses and ports that a relay should use.
  *
- * @param words where it listens, as the operator named it
- * @param listen the same as addresses
- * @param tlsPort 0 when there is none
- * @param sharedPort a port that the node opens for XMPP and TURN together, and that is reached where the relay is; 0 when
- *     there is none
- * @param relayIpv4 where relayed IPv4 ports are opened, or null
- * @param relayIpv6 likewise
- * @param publicAddress what clients are told instead, behind a 1:1 NAT; or null
- * @param config the rest
+ * @param words the listen addresses and interfaces as the operator specified them
+ * @param listen the same, resolved to addresses
+ * @param tlsPort 0 if there is none
+ * @param sharedPort a port that the node shares between XMPP and TURN and that is reachable at the relay's address; 0
+ *     if there is none
+ * @param relayIpv4 the address on which IPv4 relayed ports are bound, or null
+ * @param relayIpv6 the same for IPv6
+ * @param publicAddress the address advertised to clients behind a 1:1 NAT, or null
+ * @param config the remaining settings
  */
 public record RelayPlan(
         List<String> words,
@@ -33,7 +33,7 @@ public record RelayPlan(
         listen = List.copyOf(listen);
     }
 
-    /** Whether a relay with this plan is where one with {@code other} is, whatever words the operator had for it. */
+    /** Returns whether both plans have the same addresses and ports, regardless of how the operator specified them. */
     boolean isAt(RelayPlan other) {
         return equals(new RelayPlan(
                 words,
@@ -47,14 +47,17 @@ public record RelayPlan(
                 other.config));
     }
 
-    /** The same with a shared port that is open at these addresses, when clients that come to the relay come there too. */
+    /**
+     * Returns a copy with a shared port that listens on {@code addresses}, provided that these include the address that
+     * the relay's clients use.
+     */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
         boolean there = addresses.stream().anyMatch(InetAddress::isAnyLocalAddress) || addresses.contains(inside());
         return new RelayPlan(
                 words, listen, this.port, tlsPort, there ? port : 0, relayIpv4, relayIpv6, publicAddress, config);
     }
 
-    /** The address that clients are told to come to. */
+    /** Returns the address that is advertised to clients. */
     public InetAddress reached() {
         return publicAddress == null ? inside() : publicAddress;
     }

@@ -18,7 +18,9 @@ import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.turn.probe.ProbeVerdict;
 import org.trestle.turn.probe.RelayProbe;
 
-/** Probes relays of the cluster as this node's clients would use them, with credentials made for it. Blocks. */
+/**
+ * Probes the cluster's relays as this node's clients would use them, with credentials issued for the probe. Blocking.
+ */
 public final class RelayProbes {
     private static final Duration LIFETIME = Duration.ofMinutes(5);
 
@@ -27,7 +29,7 @@ public final class RelayProbes {
     private final Supplier<Instant> clock;
     private final SecureRandom random;
 
-    /** One probe and what became of it. */
+    /** One probe and its result. */
     public record Probed(String from, String to, Way way, ProbeVerdict verdict) {}
 
     public RelayProbes(ClusterRelays relays, TurnTables tables, Supplier<Instant> clock, SecureRandom random) {
@@ -38,10 +40,11 @@ public final class RelayProbes {
     }
 
     /**
-     * Probes by each of these ways.
+     * Runs a probe over each of the given transports.
      *
-     * @param from a node's name; empty for the first that takes allocations
-     * @param to another one; empty for each other relay that does, or the same when there is no other
+     * @param from a node name; empty for the first relay that accepts allocations
+     * @param to another node name; empty for each other relay that accepts allocations, or the same relay if there is
+     *     no other
      */
     public List<Probed> run(String from, String to, List<Way> ways) throws ConsoleException {
         List<ClusterRelays.Known> alive = relays.all().stream()
@@ -49,7 +52,7 @@ public final class RelayProbes {
                 .toList();
         if (alive.isEmpty()) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "no relay takes allocations; \"turn enable\" starts this node's");
+                    Obstacle.CONFLICT, "no relay accepts allocations; \"turn enable\" starts this node's");
         }
         Issued issued = tables.book().issue("turn-probe", LIFETIME, clock.get());
         if (issued == null && !tables.book().timeLimited()) {
@@ -60,7 +63,7 @@ public final class RelayProbes {
         }
         if (issued == null) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "there is no key to make credentials with; type \"turn credentials rotate\"");
+                    Obstacle.CONFLICT, "there is no key for issuing credentials; type \"turn credentials rotate\"");
         }
         RelayProbe probe = new RelayProbe(new ProbeLogin(issued.username(), issued.password()), random);
         ClusterRelays.Known first = from.isEmpty() ? alive.get(0) : named(from);
@@ -87,14 +90,14 @@ public final class RelayProbes {
             }
         }
         throw new ConsoleException(
-                Obstacle.MISSING, "no relay is on a node \"" + name + "\"; \"turn relays\" lists them");
+                Obstacle.MISSING, "no node named \"" + name + "\" has a relay; \"turn relays\" lists them");
     }
 
     private static ProbeTarget target(ClusterRelays.Known known, Way way) throws ConsoleException {
         InetAddress host =
                 NetUtil.createInetAddressFromIpAddressString(known.relay().host());
         if (host == null) {
-            throw new ConsoleException("the relay of " + known.name() + " tells no address, but "
+            throw new ConsoleException("the relay of " + known.name() + " does not announce an IP address, but "
                     + known.relay().host());
         }
         int port = way == Way.TLS ? known.relay().tlsPort() : known.relay().port();

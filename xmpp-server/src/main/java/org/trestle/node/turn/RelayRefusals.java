@@ -14,19 +14,19 @@ import org.trestle.turn.journal.RefusalLine;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.relay.Refusal;
 
-/** Whom the relays of all nodes have refused: clients are sent to any of them. Any thread. */
+/** Collects the refusals of the relays on all nodes, because a client may use any of them. Thread-safe. */
 public final class RelayRefusals {
     private static final String SUBJECT = "turn.refusals";
 
-    /** Longer than a node is waited for. */
+    /** The overall timeout, which exceeds the timeout for a single node. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final Everyone everyone;
 
     /**
-     * Refusals of one cause to one client address by one relay.
+     * The refusals of one relay with one cause and one client address.
      *
-     * @param line its cause is the word for programs
+     * @param line the summary, whose cause is the machine-readable label
      */
     record Told(String node, int code, RefusalLine<String> line) {}
 
@@ -37,11 +37,11 @@ public final class RelayRefusals {
                 () -> journal.refusals().stream().map(RelayRefusals::row).toList());
     }
 
-    /** The latest first. */
+    /** Returns the refusals, most recent first. */
     List<Told> all(Request request) throws ConsoleException {
         Everyone.Answers answers = Await.done(everyone.ask(SUBJECT), PATIENCE);
         answers.silent()
-                .forEach(name -> request.progress(name + " does not answer: whom its relay refused is not shown"));
+                .forEach(name -> request.progress(name + " does not answer: its relay's refusals are not shown"));
         return answers.rows().entrySet().stream()
                 .flatMap(node -> node.getValue().stream().map(row -> told(node.getKey(), row)))
                 .sorted(Comparator.comparing((Told told) -> told.line().last()).reversed())

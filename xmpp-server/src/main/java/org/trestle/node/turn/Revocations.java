@@ -10,17 +10,17 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 
 /**
- * The rows of users that were revoked. One counter gives each revocation a generation of its own, and is written by each
- * new key, too, so that a revocation always knows the newest key of its moment. A row goes when the last key that it
- * speaks of is retired: nothing that was made before it can be valid any more.
+ * Stores the revocations of users. A single counter gives each revocation a unique generation. Adding a key also writes
+ * this counter, so a revocation always knows the key that was newest at its time. A row is deleted when the last key
+ * that it covers is retired, because no credential from before the revocation can be valid after that.
  */
 final class Revocations {
     static final String TABLE = ".turn-revoked";
 
-    /** The most users that are revoked at once: each is held in memory on every node. */
+    /** The maximum number of revoked users. Every node keeps all of them in memory. */
     static final int MOST = 10_000;
 
-    /** The most rows that one change drops: it has to fit into one entry of the log. */
+    /** The maximum number of rows that one change deletes, so that it fits into one log entry. */
     private static final int MOST_DROPPED = 500;
 
     private static final String COUNTER = ".turn-revocations";
@@ -47,14 +47,17 @@ final class Revocations {
         return tables.get(TABLE, name) == null && tables.rows(TABLE).size() >= MOST;
     }
 
-    /** Adds a revocation of {@code name} up to the newest of {@code keys}, which are all that there are now. */
+    /**
+     * Adds a revocation of {@code name} that covers all keys up to the newest of {@code keys}, which must be the
+     * complete current set.
+     */
     void add(Change.Builder change, String name, Collection<SharedKey> keys) {
         long generation = count(change, 1);
         int newest = keys.stream().mapToInt(SharedKey::epoch).max().orElse(0);
         change.put(TABLE, name, TurnRows.encode(new Revocation(generation, newest)));
     }
 
-    /** Makes {@code change} and a revocation of the same moment exclude each other. */
+    /** Makes {@code change} conflict with any concurrent revocation. */
     void touch(Change.Builder change) {
         count(change, 0);
     }
@@ -66,7 +69,7 @@ final class Revocations {
         return count;
     }
 
-    /** Drops what no longer matters when {@code keys} are all that there are, except {@code kept}. */
+    /** Deletes the revocations that are obsolete given the complete set {@code keys}, except that of {@code kept}. */
     void drop(Change.Builder change, Collection<SharedKey> keys, String kept) {
         int oldest = keys.stream()
                 .filter(SharedKey::valid)

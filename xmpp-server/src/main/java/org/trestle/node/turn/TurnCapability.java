@@ -10,7 +10,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.pki.Identities;
 import org.trestle.node.shell.ConsoleException;
 
-/** The TURN relay. */
+/** Provides the console commands, health checks and life cycle of the TURN relay. */
 public final class TurnCapability implements Capability {
     private final Cluster cluster;
     private final Identities identities;

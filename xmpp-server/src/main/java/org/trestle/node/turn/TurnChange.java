@@ -5,7 +5,7 @@ import org.trestle.node.console.Await;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 
-/** A change of what this node's relay is like. */
+/** Applies changes to the settings of this node's relay. */
 final class TurnChange {
     private final Cluster cluster;
     private final TurnControl turn;
@@ -15,14 +15,14 @@ final class TurnChange {
         this.turn = turn;
     }
 
-    /** What it is like now. */
+    /** Returns the current settings. */
     TurnState now() {
         return turn.state();
     }
 
     /**
-     * Changes the relay, which goes on meanwhile; returns words about the calls that this has ended all the same, empty when
-     * there were none.
+     * Reconfigures the relay while it keeps running. Returns a message about the allocations that nevertheless ended,
+     * or an empty string if none did.
      */
     String to(TurnState after) throws ConsoleException {
         if (after.equals(now()) && turn.relaying().running()) {
@@ -32,6 +32,6 @@ final class TurnChange {
         turn.change(after);
         Await.everywhere(cluster);
         int ended = turn.endedByMoves() - before;
-        return ended == 0 ? "" : "; that ended " + ended + " allocations, whose clients came to an address of before";
+        return ended == 0 ? "" : "; that ended " + ended + " allocations, whose clients used a previous address";
     }
 }

@@ -20,10 +20,12 @@ import org.trestle.node.turn.RelayProbes.Probed;
 import org.trestle.node.turn.TurnControl.Relaying;
 import org.trestle.turn.probe.ProbeTarget.Way;
 
-/** {@code turn …}: the relay of this node. Where it is reached is in {@link TurnPlaceCommands}, who may use
- * it in {@link TurnCredentialCommands}. */
+/**
+ * The {@code turn} commands that operate this node's relay. {@link TurnPlaceCommands} configures its addresses, and
+ * {@link TurnCredentialCommands} its credentials.
+ */
 public final class TurnCommands {
-    /** How long {@code turn disable} waits for allocations to end unless told otherwise. */
+    /** The default time that {@code turn disable} waits for allocations to end. */
     private static final Duration USUAL_DRAIN = Duration.ofHours(1);
 
     private static final Duration LONGEST_DRAIN = Duration.ofHours(24);
@@ -55,7 +57,7 @@ public final class TurnCommands {
             .with("STATUS", "status", Schema.TEXT, TurnCommands::condition);
 
     private static final Fields<List<Known>> RELAYS =
-            Fields.blocks("relays", RELAY, "no node relays; start one with \"turn enable\"");
+            Fields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");
 
     private final Cluster cluster;
     private final TurnControl turn;
@@ -80,32 +82,34 @@ public final class TurnCommands {
                 Verb.look(
                         "turn status",
                         "",
-                        "shows what it does and how it is used",
+                        "shows the state and usage of this node's relay",
                         TurnStatus.FIELDS,
                         request -> status()),
                 Verb.look(
                         "turn refusals",
                         "",
-                        "shows who was refused, on all nodes, and the true cause",
+                        "shows the clients that were refused on all nodes, and the actual cause",
                         TurnRefusals.FIELDS,
-                        request -> refusals.all(request)), // there is none where commands are only described
+                        request -> refusals.all(
+                                request)), // a lambda, because refusals is null when the commands are only being
+                // described
                 Verb.look("turn relays", "", "lists the relays of the cluster", RELAYS, this::relays),
                 Verb.change("turn enable", "", "starts the relay of this node", request -> enable()),
                 Verb.change(
                         "turn disable",
                         "[--wait TIME] [--now]",
-                        "takes no new allocations, and stops when the last has ended (at most 1 h, or TIME)",
+                        "refuses new allocations, and stops when the last has ended (after at most 1 h, or TIME)",
                         this::disable),
                 Verb.change(
                         "turn drain",
                         "[--wait TIME]",
                         "like disable, but the relay starts again with the node",
                         this::drain),
-                Verb.change("turn restart", "", "stops the relay and starts it again: allocations end", r -> restart()),
+                Verb.change("turn restart", "", "restarts the relay, which ends all allocations", r -> restart()),
                 Verb.look(
                         "turn probe",
                         "[<from-node>] [<to-node>]",
-                        "relays through two relays of the cluster and says what became of it",
+                        "sends a packet through two relays of the cluster and reports the result",
                         TurnProbes.FIELDS,
                         this::probe),
                 Verb.look(
@@ -132,7 +136,7 @@ public final class TurnCommands {
         return turn.relays();
     }
 
-    /** Null when there is none. */
+    /** Returns the port, or null if it is 0. */
     static @Nullable Integer port(int number) {
         return number == 0 ? null : number;
     }
@@ -154,15 +158,15 @@ public final class TurnCommands {
 
     private Done disable(Request request) throws ConsoleException {
         if (request.has(NOW) && request.option(WAIT) != null) {
-            throw new ConsoleException("--now does not wait, and --wait does; type one of them; nothing was changed");
+            throw new ConsoleException("--now and --wait cannot be combined; nothing was changed");
         }
         Duration wait = request.has(NOW) ? Duration.ZERO : wait(request);
         change.to(change.now().withEnabled(false));
         turn.drain(wait);
         return drained(
                 "TURN server disabled",
-                "the relay is disabled, now and when the node starts",
-                "\"turn disable --now\" ends them, \"turn enable\" takes it back");
+                "the relay is disabled, also after a restart of the node",
+                "\"turn disable --now\" ends them, \"turn enable\" enables the relay again");
     }
 
     private Done drain(Request request) throws ConsoleException {

@@ -9,19 +9,19 @@ import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.policy.Network;
 
 /**
- * The TURN relay's part of the configuration: what concerns this node alone. In a cluster users, keys and the realm are
- * replicated and set with the console; the lists here serve a relay that runs alone.
+ * The node-local configuration of the TURN relay. In a cluster, users, keys and the realm are replicated and set on the
+ * console; the lists here are for a stand-alone relay.
  *
- * @param realm for a relay that runs alone, and until the cluster has another one; null is {@code trestle}
+ * @param realm the realm of a stand-alone relay, and of a cluster until one is set; null means {@code trestle}
  * @param listen addresses or interfaces; empty means those of {@code trestle.listen.address}
- * @param icmp whether clients are told of ICMP errors about what they have sent to peers
- * @param relayAddress where relayed ports are opened; null is the first address that the relay listens on
- * @param publicAddress what clients are told instead of {@code relayAddress}, behind a 1:1 NAT; or null
- * @param name what clients over TLS are told; null is a name of the certificate that leads to this relay
- * @param proxies whose connections begin with a PROXY header, version 2
- * @param users of a relay that runs alone
- * @param keys shared keys of a relay that runs alone, the newest last
- * @param drain how long allocations are waited for when the node stops; zero does not wait
+ * @param icmp whether ICMP errors from peers are forwarded to clients
+ * @param relayAddress the address on which relayed ports are bound; null means the first listen address
+ * @param publicAddress the address advertised instead of {@code relayAddress} behind a 1:1 NAT, or null
+ * @param name the name advertised to TLS clients; null means a name in the certificate that resolves to this relay
+ * @param proxies the networks whose connections begin with a PROXY protocol version 2 header
+ * @param users the users of a stand-alone relay
+ * @param keys the shared keys of a stand-alone relay, newest last
+ * @param drain how long the node waits for allocations to end when it stops; zero disables waiting
  */
 public record TurnConfig(
         boolean enabled,
@@ -46,7 +46,7 @@ public record TurnConfig(
         List<StaticUser> users,
         List<SharedKey> keys) {
 
-    /** The ports that allocations get, both ends included. */
+    /** The inclusive range of ports for allocations. */
     public record PortRange(int first, int last) {
         public int size() {
             return last - first + 1;
@@ -54,11 +54,11 @@ public record TurnConfig(
     }
 
     /**
-     * What users may take; rates in bytes a second, 0 is without limit.
+     * The quotas. Rates are in bytes per second, and 0 means no limit.
      *
-     * @param allocationsPerAddress of one client address or, in IPv6, of one /64 network
-     * @param bytesPerAllocation in each direction
-     * @param challenges requests without credentials that are answered a second, for each /24 or /48
+     * @param allocationsPerAddress the allocations of one IPv4 address or IPv6 /64 network
+     * @param bytesPerAllocation the rate in each direction
+     * @param challenges the unauthenticated requests answered per second for each /24 or /48
      */
     public record Quotas(
             int allocations,
@@ -72,10 +72,10 @@ public record TurnConfig(
             int challenges) {}
 
     /**
-     * Connections of clients over TCP, TLS and DTLS.
+     * The limits on client connections over TCP, TLS and DTLS.
      *
-     * @param connections of all clients of this node
-     * @param connectionsPerAddress of one client address or, in IPv6, of one /64 network
+     * @param connections the limit for this node
+     * @param connectionsPerAddress the limit for one IPv4 address or IPv6 /64 network
      */
     public record Limits(int connections, int connectionsPerAddress) {}
 

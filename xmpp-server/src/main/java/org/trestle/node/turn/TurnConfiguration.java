@@ -7,7 +7,7 @@ import org.trestle.node.turn.TurnControl.Relaying;
 import org.trestle.turn.credentials.CredentialBook;
 import org.trestle.turn.credentials.StaticUser;
 
-/** {@code turn}: how this node's relay is configured. */
+/** The output of the {@code turn} command: the configuration of this node's relay. */
 record TurnConfiguration(boolean enabled, String realm, CredentialBook book, Relaying now) {
     static final Fields<TurnConfiguration> FIELDS = Fields.<TurnConfiguration>of()
             .with("Enabled", "enabled", Schema.FLAG, TurnConfiguration::enabled)

@@ -10,79 +10,88 @@ import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeTarget.Way;
 
-/** The node's TURN relay, as far as commands see and change it; settings change with the node's state. May block. */
+/**
+ * The interface through which commands inspect and control the node's TURN relay. Settings are stored in the node's
+ * state. Methods may block.
+ */
 public interface TurnControl {
-    /** Starts with the node, when it is to run. */
+    /** Starts the relay at node startup if it is enabled. */
     void begin() throws ConsoleException;
 
-    /** Ends with the node; waits for allocations as long as the configuration says. */
+    /** Stops the relay at node shutdown, after waiting for allocations for the configured time. */
     void close() throws ConsoleException;
 
-    /** Whether it is to run, by the node's state or else its configuration. */
+    /** Returns whether the relay is enabled in the node's state or, if that is unset, in its configuration. */
     boolean enabled();
 
-    /** What was set for this node's relay alone. */
+    /** Returns the settings that apply only to this node's relay. */
     TurnState state();
 
-    /** Keeps and applies another state: starts or moves the relay, or shows another certificate. */
+    /** Saves and applies new settings, which may start the relay, move it or change its certificate. */
     void change(TurnState after) throws ConsoleException;
 
-    /** What the cluster shares. */
+    /** Returns the cluster-wide TURN settings. */
     TurnTables shared();
 
-    /** The realm that counts now. */
+    /** Returns the current realm. */
     String realm();
 
-    /** What was refused, and which keys are used, on this node. */
+    /** Returns the record of refusals and key usage on this node. */
     RelayJournal journal();
 
-    /** What the relay does now. */
+    /** Returns the current status of the relay. */
     Relaying relaying();
 
-    /** Allocations that have ended since the node started because the relay has left an address. */
+    /**
+     * Returns the number of allocations that have ended since the node started because the relay stopped using an
+     * address.
+     */
     int endedByMoves();
 
-    /** How it is used now. */
+    /** Returns the current usage statistics. */
     RelayUsage usage() throws ConsoleException;
 
-    /** The cluster's relays, this node's first, with whether they can be used now. */
+    /** Returns the cluster's relays and their availability, with this node's relay first. */
     List<ClusterRelays.Known> relays();
 
-    /** Takes no new allocations from now on, and stops when there are none, or at the deadline. */
+    /** Refuses new allocations, and stops the relay when none are left or at the deadline. */
     void drain(Duration deadline) throws ConsoleException;
 
-    /** Sends new allocations to the other relays while {@code on}; those that are here go on. */
+    /** Redirects new allocations to the other relays while {@code on} is true. Existing allocations continue. */
     void turnAway(boolean on);
 
-    /** Since when each allocation of now is there, the oldest first. */
+    /** Returns the creation times of the current allocations, oldest first. */
     List<Instant> calls() throws ConsoleException;
 
-    /** Starts when it does not run, and takes new allocations again. */
+    /** Starts the relay if it is not running, and accepts new allocations again. */
     void resume() throws ConsoleException;
 
-    /** Stops at once and starts again; allocations end. */
+    /** Restarts the relay immediately, which ends all allocations. */
     void restart() throws ConsoleException;
 
-    /** Sends packets through relays of these nodes, by each of these ways; empty names choose. */
+    /**
+     * Sends packets through the relays of these nodes over each of the given transports. An empty name selects nodes
+     * automatically.
+     */
     List<RelayProbes.Probed> probe(String from, String to, List<Way> ways) throws ConsoleException;
 
     Instant now();
 
     /**
-     * What the relay does now.
+     * The current status of the relay.
      *
      * @param running whether its ports are open
-     * @param words for the field {@code STATUS}
-     * @param listening as the operator named it
-     * @param relayAddress where relayed ports are; null while that is not known
-     * @param publicAddress what clients are told instead, or null
-     * @param tlsPort 0 when there is none
-     * @param sharedPort where the relay is reached beside XMPP; 0 when there is none
-     * @param relayPorts the range, as {@code 24000-29999}
-     * @param tlsName what clients over TLS are told; empty when it is the address
-     * @param tlsNameCovered whether the certificate is for that name
-     * @param allocations now
-     * @param deadline when a relay that is being drained stops; null when it is not
+     * @param words the text of the {@code STATUS} field
+     * @param listening the listen addresses as the operator specified them
+     * @param relayAddress the address of the relayed ports; null while it is unknown
+     * @param publicAddress the address advertised instead, or null
+     * @param tlsPort 0 if there is none
+     * @param sharedPort the port shared with XMPP; 0 if there is none
+     * @param relayPorts the port range, such as {@code 24000-29999}
+     * @param tlsName the name advertised to TLS clients; empty if the address is advertised
+     * @param tlsNameCovered whether the certificate covers that name
+     * @param allocations the current number of allocations
+     * @param deadline the time at which a draining relay stops; null if it is not draining
      */
     record Relaying(
             boolean running,

@@ -27,12 +27,15 @@ import org.trestle.turn.stun.LongTermKey;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** {@code turn credentials …}: who may use the relays of the cluster; each change counts on all nodes. */
+/**
+ * The {@code turn credentials} commands, which control access to the cluster's relays. Each change applies on all
+ * nodes.
+ */
 public final class TurnCredentialCommands {
     private static final String PASSWORD_FILE = "--password-file";
     private static final String SECRET_FILE = "--secret-file";
 
-    /** Beside a name there is an expiry, and perhaps a generation, in what is sent. */
+    /** The maximum name length, which leaves room in the username for the expiry and a generation. */
     private static final int LONGEST_NAME = StaticUser.LONGEST_NAME - 32;
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
@@ -59,7 +62,8 @@ public final class TurnCredentialCommands {
                 Verb.change(
                         "turn credentials",
                         "<username> <password> <realm>",
-                        "adds a user and sets the realm, as older consoles had it; the password is seen by others here",
+                        "adds a user and sets the realm (legacy syntax); the password is visible on the "
+                                + "command line",
                         this::all),
                 Verb.look(
                         "turn credentials list",
@@ -70,51 +74,50 @@ public final class TurnCredentialCommands {
                 Verb.change(
                         "turn credentials add",
                         "<username> [--password-file FILE]",
-                        "adds a user, or gives one another password; asks for it",
+                        "adds a user or changes a user's password; prompts for the password",
                         this::add),
                 Verb.change("turn credentials del", "<username>", "removes a user", this::del),
                 Verb.change(
                         "turn credentials rotate",
                         "[--secret-file FILE]",
-                        "takes a new key into use, a random one unless a file has it; the others stay valid",
+                        "activates a new key, which is random unless a file is given; older keys stay valid",
                         this::rotate),
                 Verb.change(
                         "turn credentials retire",
                         "<epoch>",
-                        "refuses everything made with a key, at the next refresh at the latest",
+                        "invalidates all credentials issued with a key, at their next refresh at the latest",
                         this::retire),
                 Verb.change(
                         "turn credentials revoke",
                         "<name>",
-                        "refuses all that was made for a name until now, by other programs with the key, too; new ones"
-                                + " are good",
+                        "invalidates all credentials issued for a name so far, also by other programs with "
+                                + "the key; new ones are valid",
                         this::revoke),
                 Verb.change(
                         "turn credentials issue",
                         "<name>",
-                        "makes time-limited credentials, as clients get them",
+                        "issues time-limited credentials like those that clients get",
                         ISSUED,
                         this::issue),
                 Verb.change(
                         "turn credentials lifetime",
                         "<time>",
-                        "how long new credentials are good for: 12h unless set",
+                        "sets the lifetime of new credentials (default 12h)",
                         this::lifetime),
                 Verb.change(
                         "turn short_term_credentials",
                         "<shared-secret> <realm>",
-                        "takes a key into use and sets the realm, as older consoles had it",
+                        "activates a key and sets the realm (legacy syntax)",
                         this::shortTerm),
                 Verb.change(
                         "turn short_term_credentials_mode",
                         "<enable|disable>",
-                        "whether time-limited credentials are made and accepted, on all nodes; they are unless"
-                                + " disabled",
+                        "enables or disables time-limited credentials on all nodes (default: enabled)",
                         this::mode),
                 Verb.change(
                         "turn realm",
                         "<realm>",
-                        "sets the realm of all relays; they start anew: allocations end",
+                        "sets the realm of all relays; they restart, which ends all allocations",
                         request -> realm(request.argument(0))));
     }
 
@@ -143,7 +146,7 @@ public final class TurnCredentialCommands {
             throw new ConsoleException("a user needs a name and a password; nothing was changed");
         }
         if (!name.equals(Printable.of(name))) {
-            throw new ConsoleException("the name has characters that cannot be seen; nothing was changed");
+            throw new ConsoleException("the name contains unprintable characters; nothing was changed");
         }
         if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.LONGEST_NAME) {
             throw new ConsoleException("the name is too long; at most " + StaticUser.LONGEST_NAME + " octets");
@@ -178,8 +181,9 @@ public final class TurnCredentialCommands {
                 .toList();
         String stay = others.isEmpty()
                 ? ""
-                : "; valid until you retire them (\"turn status\" shows their use): epoch " + String.join(", ", others);
-        return "new credentials are made with the key of epoch " + key.epoch() + stay;
+                : "; still valid until you retire them (\"turn status\" shows their use): epoch "
+                        + String.join(", ", others);
+        return "new credentials are issued with the key of epoch " + key.epoch() + stay;
     }
 
     private Done retire(Request request) throws ConsoleException {
@@ -188,10 +192,10 @@ public final class TurnCredentialCommands {
             epoch = Integer.parseInt(request.argument(0));
         } catch (NumberFormatException notANumber) {
             throw new ConsoleException(
-                    "\"" + request.argument(0) + "\" is no epoch; \"turn credentials list\" shows them");
+                    "\"" + request.argument(0) + "\" is not an epoch; \"turn credentials list\" shows them");
         }
         done(shared().retire(epoch, turn.now()));
-        return Done.of("everything made with the key of epoch " + epoch + " is refused from the next request on");
+        return Done.of("credentials issued with the key of epoch " + epoch + " are refused from the next request on");
     }
 
     private Done revoke(Request request) throws ConsoleException {
@@ -205,17 +209,17 @@ public final class TurnCredentialCommands {
             done(shared().revoke(client));
         }
         Revocation revocation = shared().book().revoked().get(name);
-        String whose = client.equals(name) ? name : name + ", and " + client + " as clients are named,";
-        return Done.of("credentials that " + whose + " has are refused from the next request on; new ones are good"
+        String whose = client.equals(name) ? name : name + " (for clients: " + client + ")";
+        return Done.of("existing credentials of " + whose + " are refused from the next request on; new ones are valid"
                 + (revocation == null
                         ? ""
-                        : ". Programs that make them with a key of ours have to write expiry;" + revocation.generation()
-                                + ":name for this user until they use a newer key"));
+                        : ". Programs that issue credentials with a shared key must use the username expiry;"
+                                + revocation.generation() + ":name for this user until they use a newer key"));
     }
 
     /**
-     * What stands in the credentials of the client or call bridge with this address: upper case, a resource, or another form
-     * of its letters would otherwise revoke nobody.
+     * Returns the name as it appears in the credentials of the client or call bridge with this JID. Without this
+     * normalization, a name with upper case, a resource or another Unicode form would revoke nothing.
      */
     private static String asClientsAreNamed(String name) {
         Jid jid = name.indexOf('@') > 0 || name.indexOf('.') > 0 ? Jid.parse(name) : null;
@@ -225,7 +229,7 @@ public final class TurnCredentialCommands {
         return jid instanceof FullJid full ? full.bare().toString() : jid.toString();
     }
 
-    /** Whom time-limited credentials are for. */
+    /** Returns the validated name for time-limited credentials. */
     private static String named(Request request) throws ConsoleException {
         String name = request.argument(0);
         if (name.isBlank()) {
@@ -253,19 +257,20 @@ public final class TurnCredentialCommands {
         Duration lifetime = TimeWord.read(request.argument(0), LONGEST);
         if (lifetime.compareTo(SHORTEST) < 0) {
             throw new ConsoleException(
-                    "too short; at least 1m. Calls outlive their credentials, but new ones need time to begin");
+                    "too short; at least 1m. Calls can outlast their credentials, but a new call needs "
+                            + "time to start");
         }
         done(shared().lifetime(lifetime));
-        return Done.of("new credentials are good for " + lifetime.toMinutes() + " minutes");
+        return Done.of("new credentials are valid for " + lifetime.toMinutes() + " minutes");
     }
 
     private Done shortTerm(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
         SharedKey there = shared().inUse(request.argument(0));
-        // Older runbooks type this on one node after the other.
+        // Existing runbooks run this command on each node in turn.
         String done = there == null
                 ? rotated(request.argument(0))
-                : "new credentials are made with this key already, the one of epoch " + there.epoch();
+                : "new credentials are already issued with this key, which has epoch " + there.epoch();
         return Done.of(done + setRealm(realm));
     }
 
@@ -275,34 +280,34 @@ public final class TurnCredentialCommands {
         return Done.of(
                 on
                         ? "clients and call bridges get time-limited credentials, and relays accept them"
-                        : "relays accept users with a password only, from the next request on; clients and call"
-                                + " bridges that ask for credentials get none. Keys stay: \"turn"
-                                + " short_term_credentials_mode enable\"");
+                        : "from the next request on, relays accept only users with a password; clients and "
+                                + "call bridges that ask for credentials get none. The keys are kept; to undo this, "
+                                + "run \"turn short_term_credentials_mode enable\"");
     }
 
     private Done realm(String realm) throws ConsoleException {
         return Done.of("the realm is " + realm + " on all nodes" + setRealm(checkedRealm(realm)));
     }
 
-    /** Words about what that ends, empty when it is the realm already. */
+    /** Sets the realm and returns a message about the consequences, or an empty string if the realm is unchanged. */
     private String setRealm(String realm) throws ConsoleException {
         if (realm.equals(turn.realm())) {
             return "";
         }
         done(shared().realm(realm));
-        return "; the realm is new, so all relays start anew, which ends their allocations";
+        return "; the realm has changed, so all relays restart, which ends their allocations";
     }
 
     private static String checkedRealm(String realm) throws ConsoleException {
         int octets = realm.getBytes(StandardCharsets.UTF_8).length;
         if (!realm.equals(Printable.of(realm)) || realm.isBlank()) {
-            throw new ConsoleException(
-                    "the realm is empty, or has characters that cannot be seen; nothing was changed");
+            throw new ConsoleException("the realm is empty or contains unprintable characters; nothing was changed");
         }
         if (octets > RelaySettings.MAX_REALM_BYTES) {
-            throw new ConsoleException("the realm \"" + realm + "\" has " + octets + " octets; 1 to "
-                    + RelaySettings.MAX_REALM_BYTES
-                    + " are allowed, because it is part of an answer that everybody can provoke; nothing was changed");
+            throw new ConsoleException(
+                    "the realm \"" + realm + "\" has " + octets + " octets; 1 to " + RelaySettings.MAX_REALM_BYTES
+                            + " are allowed, because it is part of a response to unauthenticated requests; nothing "
+                            + "was changed");
         }
         return realm;
     }

@@ -16,10 +16,10 @@ import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.journal.Printable;
 
-/** {@code turn credentials list}. */
+/** The output of {@code turn credentials list}. */
 record TurnCredentials(CredentialBook book, String realm, Duration lifetime, boolean secrets) {
 
-    /** One of what is listed, and whether its secret is shown. */
+    /** One listed item, and whether its secret is shown. */
     private record One<T>(T what, boolean secret) {
         @Nullable
         String secret(Function<T, String> of) {
@@ -80,7 +80,7 @@ record TurnCredentials(CredentialBook book, String realm, Duration lifetime, boo
                         .append(key.epoch())
                         .append("  ")
                         .append(key.valid() ? "valid" : "retired " + key.retired())
-                        .append(", made ")
+                        .append(", created ")
                         .append(key.made())
                         .append(secrets ? "  " + key.secret() : "")
                         .append('\n'));

@@ -24,11 +24,17 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 
-/** Key and certificate of the relay on this node: what was installed, else what is configured, else the node's own. */
+/**
+ * The key and certificate of this node's relay. In order of precedence, they are the installed ones, the configured
+ * ones, or the node's own.
+ */
 public final class TurnIdentity {
     private static final Logger log = LoggerFactory.getLogger(TurnIdentity.class);
 
-    /** Neither a name for many hosts nor an address, which some authorities write where names belong. */
+    /**
+     * Matches a single host name, but not a wildcard. IP addresses, which some CAs put in place of names, are excluded
+     * separately.
+     */
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9])?");
 
     private final IdentitySource source;
@@ -50,7 +56,10 @@ public final class TurnIdentity {
         this.keys = new ServerKeys(source.read(state.certificate()));
     }
 
-    /** Takes what {@code state} names into use, from the next handshake on; refuses what does not fit together. */
+    /**
+     * Activates the certificate that {@code state} names from the next handshake on. Fails if the key and certificate
+     * do not match.
+     */
     void load(TurnState state) throws ConsoleException {
         try {
             show(source.read(state.certificate()));
@@ -59,12 +68,14 @@ public final class TurnIdentity {
         }
     }
 
-    /** What was installed, when its files have been renewed since; null when they were not, or cannot be used. */
+    /**
+     * Installs the renewed source files of the installed certificate. Returns null if they are unchanged or unusable.
+     */
     NodeState.@Nullable Certificate follow(TurnState state) {
         return source.follow(state.certificate(), now(), null);
     }
 
-    /** The files may be renewed; what cannot be used takes no good one's place. */
+    /** Reloads the files, which may have been renewed. An unusable certificate never replaces a usable one. */
     void renew(TurnState state) {
         show(source.renew(state.certificate(), now(), null));
     }
@@ -72,25 +83,27 @@ public final class TurnIdentity {
     private void show(ServerIdentity fresh) {
         if (!fresh.equals(now())) {
             log.info(
-                    "the relay shows the certificate {} (until {}) from now on",
+                    "the relay now uses the certificate {} (valid until {})",
                     fresh.certificateFile(),
                     fresh.certificate().getNotAfter().toInstant());
         }
         keys.replace(fresh, Map.of());
     }
 
-    /** What is wrong with a certificate that the relay does not have from the node. Any thread. */
+    /**
+     * Returns the problems with the relay's own certificate, excluding one that it shares with the node. Thread-safe.
+     */
     List<Concern> concerns() {
         Concern ending = now().equals(fallback.get()) ? null : Expiry.ofRelay(now(), clock.get());
         return Stream.of(ending, source.concern()).filter(Objects::nonNull).toList();
     }
 
-    /** Chooses for each handshake what is in use at that moment. */
+    /** Returns a key manager that selects the current certificate for each handshake. */
     public KeyManager keys() {
         return keys;
     }
 
-    /** The first name of the certificate that is the name of one host; empty when it has none. */
+    /** Returns the first name in the certificate that identifies a single host, or an empty string. */
     String name() {
         return names().stream()
                 .filter(name ->
@@ -104,7 +117,7 @@ public final class TurnIdentity {
         return HostNames.of(now().certificate());
     }
 
-    /** What is in use now. */
+    /** Returns the identity that is currently in use. */
     public ServerIdentity now() {
         return keys.own();
     }

@@ -7,14 +7,14 @@ import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.turn.net.NetLimits;
 
 /**
- * How large the process of a relay should stay. What strangers send makes garbage, and a collector that may have a quarter
- * of the machine takes all of it before it begins to work; one that is told what the relay's limits can need does not.
- * Shenandoah and ZGC listen, the others do as they did.
+ * Sets a soft heap limit for a relay process. Unauthenticated traffic produces garbage, and a collector that may use a
+ * quarter of the host's memory fills all of it before collecting. A soft limit derived from the relay's limits prevents
+ * that. Shenandoah and ZGC honor it; other collectors ignore it.
  */
 public final class TurnMemory {
     private static final String OPTION = "SoftMaxHeapSize";
 
-    /** What a relay needs without clients, and garbage enough that collecting it costs little. */
+    /** The heap that an idle relay needs, plus enough room for garbage to keep collection cheap. */
     private static final long BASE = 256L << 20;
 
     private static final long OF_AN_ALLOCATION = 8 << 10;
@@ -34,12 +34,12 @@ public final class TurnMemory {
                 .withMemory((int) (heap / HEAP_BYTES_PER_UNAUTHENTICATED), NodeMemory.directPercent(5));
     }
 
-    /** Bytes of heap that a relay with these limits should do with. */
+    /** Returns the heap size in bytes that should suffice for a relay with these limits. */
     static long wanted(int allocations, int connections) {
         return BASE + OF_AN_ALLOCATION * allocations + OF_A_CONNECTION * connections;
     }
 
-    /** Tells the collector, unless the operator has or there is less than that anyway. */
+    /** Sets the soft limit, unless the operator has set one or the maximum heap is already smaller. */
     public static void ask(TurnConfig config) {
         long wanted = wanted(config.quotas().allocations(), config.limits().connections());
         HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);

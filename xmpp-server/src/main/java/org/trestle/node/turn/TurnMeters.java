@@ -21,7 +21,7 @@ import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
-/** The relay's counters as meters; the counters of a relay that starts anew begin at zero. */
+/** Exposes the relay's counters as meters. The counters restart at zero when the relay restarts. */
 public final class TurnMeters implements AutoCloseable {
     private final TurnService turn;
     private final MeterRegistry registry;
@@ -101,7 +101,7 @@ public final class TurnMeters implements AutoCloseable {
         meters.add((tag.isEmpty() ? meter : meter.tag(tag, value)).register(registry));
     }
 
-    /** What happens at the relay's sockets before anything is a message: connections and datagrams refused or lost. */
+    /** Registers a counter of socket-level events, such as refused connections and lost datagrams. */
     private void sockets(NetCounters.Count count) {
         meters.add(FunctionCounter.builder(
                         "turn.sockets",

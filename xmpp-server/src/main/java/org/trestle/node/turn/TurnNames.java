@@ -3,23 +3,25 @@ package org.trestle.node.turn;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.turn.TurnControl.Relaying;
 
-/** What an operator should know of the name that clients over TLS are told. */
+/** Produces advice for the operator about the name that is advertised to TLS clients. */
 final class TurnNames {
     private TurnNames() {}
 
-    /** Why browsers refuse the relay's TLS, and what to type; null when they do not, or when there is none. */
+    /**
+     * Returns why browsers would reject the relay's TLS and the remedy, or null if they accept it or TLS is disabled.
+     */
     static @Nullable String advice(Relaying now) {
         if (now.tlsPort() == 0 && now.sharedPort() == 0) {
             return null;
         }
         if (now.tlsName().isEmpty()) {
             return "no name of the certificate " + now.certificateFile()
-                    + " leads to this relay, so clients are told its"
-                    + " address, which browsers refuse; type \"turn name <name>\"";
+                    + " resolves to this relay, so its address is advertised, which browsers refuse; type "
+                    + "\"turn name <name>\"";
         }
         return now.tlsNameCovered()
                 ? null
-                : uncovered(now.certificateFile(), now.tlsName()) + "; \"turn certs\" takes another one";
+                : uncovered(now.certificateFile(), now.tlsName()) + "; \"turn certs\" installs another one";
     }
 
     static String uncovered(String certificate, String name) {

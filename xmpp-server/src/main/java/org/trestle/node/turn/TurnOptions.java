@@ -33,8 +33,8 @@ public final class TurnOptions {
     private static final String KEYS = "a list of at most " + CredentialBook.MOST_KEYS + " keys of " + SharedKey.LEAST
             + " characters or more, each once";
     private static final String REALM = "1 to " + RelaySettings.MAX_REALM_BYTES
-            + " octets that can be seen, such as \"turn\", or null for \"trestle\": it need not be a domain, and is"
-            + " part of an answer that everybody can provoke with a small packet, so it has to be short";
+            + " printable octets, such as \"turn\", or null for \"trestle\": it need not be a "
+            + "domain, and it must be short because it is part of the response to small " + "unauthenticated packets";
 
     private TurnOptions() {}
 
@@ -133,7 +133,7 @@ public final class TurnOptions {
                 options.count(quotas + "challenges", 1, MANY));
     }
 
-    /** The exception that stands for a wrong text never carries it: it may be a password. */
+    /** Parses a user. The exception never includes the invalid text, because it may contain a password. */
     private static StaticUser user(String text) {
         int colon = text.indexOf(':');
         if (colon < 1 || colon == text.length() - 1) {

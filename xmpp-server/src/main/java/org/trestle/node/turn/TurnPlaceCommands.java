@@ -13,7 +13,10 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.pki.Identities;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code turn listen}, {@code tls}, {@code certs}, {@code public-ip}: where clients reach the relay of this node. */
+/**
+ * The commands {@code turn listen}, {@code tls}, {@code certs} and {@code public-ip}, which configure how clients reach
+ * this node's relay.
+ */
 public final class TurnPlaceCommands {
     private final Identities identities;
     private final TurnControl turn;
@@ -32,31 +35,28 @@ public final class TurnPlaceCommands {
                         "<interface>…",
                         "listens on these interfaces or addresses; none: as configured",
                         this::listen),
-                Verb.change(
-                        "turn tls",
-                        "<port>",
-                        "takes TLS and DTLS on this port; none: on no port of their own",
-                        this::tls),
+                Verb.change("turn tls", "<port>", "sets the port for TLS and DTLS; none: no separate port", this::tls),
                 Verb.change(
                         "turn name",
                         "<name>",
-                        "the name that browsers are told for TLS; none: one of the certificate that leads to this"
-                                + " relay",
+                        "sets the name advertised to browsers for TLS; none: a name in the certificate that "
+                                + "resolves to this relay",
                         this::name),
                 Verb.change(
                         "turn certs",
                         "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
-                        "key and certificate of the relay, files here or of \"pki list\"; none: those of the node",
+                        "installs the relay's key and certificate from local files or \"pki list\"; none: "
+                                + "use the node's",
                         this::certs),
                 Verb.change(
                         "turn public-ip",
                         "<address>",
-                        "the address that clients see behind a 1:1 NAT; none: the relay's own",
+                        "sets the address that clients see behind a 1:1 NAT; none: the relay's own",
                         this::publicIp),
                 Verb.change(
                         "turn high_capacity_mode",
                         "<enable|disable>",
-                        "for scripts of older consoles: the relay uses every core, always",
+                        "accepted for compatibility with old scripts; the relay always uses every core",
                         this::capacity),
                 Verb.change("turn delete public-ip", "", "like turn public-ip none", request -> publicAddress("")));
     }
@@ -64,7 +64,7 @@ public final class TurnPlaceCommands {
     private Done listen(Request request) throws ConsoleException {
         boolean none = request.isNone();
         if (request.arguments().isEmpty()) {
-            throw new ConsoleException("something is missing; usage: turn listen <interface>…");
+            throw new ConsoleException("an argument is missing; usage: turn listen <interface>…");
         }
         String ended = change.to(change.now().withListen(none ? null : request.arguments()));
         return Done.of("listening on " + String.join(" ", turn.relaying().listening()) + ended);
@@ -74,7 +74,7 @@ public final class TurnPlaceCommands {
         String word = request.argument(0);
         if (request.isNone()) {
             String ended = change.to(change.now().withTlsPort(0));
-            return Done.of("no port of its own for TLS; port " + turn.relaying().port() + " takes TLS too" + ended);
+            return Done.of("no separate port for TLS; port " + turn.relaying().port() + " accepts TLS too" + ended);
         }
         int port = port(word);
         String ended = change.to(change.now().withTlsPort(port));
@@ -85,7 +85,7 @@ public final class TurnPlaceCommands {
         String word = request.argument(0);
         if (request.isNone()) {
             change.to(change.now().withName(""));
-            return Done.of("clients are told a name of the certificate for TLS, when one leads to this relay");
+            return Done.of("advertising a name of the certificate for TLS, if one resolves to this relay");
         }
         String complaint = HostName.complaint(word);
         if (complaint != null) {
@@ -93,7 +93,7 @@ public final class TurnPlaceCommands {
         }
         change.to(change.now().withName(word));
         String advice = TurnNames.advice(turn.relaying());
-        return Done.of("clients are told " + word + " for TLS" + (advice == null ? "" : "; but " + advice));
+        return Done.of("advertising " + word + " to clients for TLS" + (advice == null ? "" : "; but " + advice));
     }
 
     private static int port(String word) throws ConsoleException {
@@ -103,17 +103,17 @@ public final class TurnPlaceCommands {
                 return port;
             }
         } catch (NumberFormatException notANumber) {
-            throw new ConsoleException("\"" + word + "\" is no port; usage: turn tls <port>, or none", notANumber);
+            throw new ConsoleException("\"" + word + "\" is not a port; usage: turn tls <port>, or none", notANumber);
         }
         throw new ConsoleException("a port is 1 to 65535, not " + word);
     }
 
     private Done capacity(Request request) throws ConsoleException {
         if (Switch.read(request)) {
-            return Done.of("the relay uses every core of this machine, always");
+            return Done.of("the relay always uses every core of this host");
         }
-        throw new ConsoleException("the relay uses every core of this machine, always, and has no other mode;"
-                + " trestle.turn.quotas limits what it takes; nothing was changed");
+        throw new ConsoleException("the relay always uses every core of this host and has no other mode; "
+                + "trestle.turn.quotas limits its load; nothing was changed");
     }
 
     private Done publicIp(Request request) throws ConsoleException {
@@ -123,10 +123,10 @@ public final class TurnPlaceCommands {
         }
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(word);
         if (address == null) {
-            throw new ConsoleException("\"" + word + "\" is no IPv4 or IPv6 address; names are not looked up");
+            throw new ConsoleException("\"" + word + "\" is not an IPv4 or IPv6 address; names are not looked up");
         }
         if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
-            throw new ConsoleException(word + " is no address of one machine; nothing was changed");
+            throw new ConsoleException(word + " is not the address of a single host; nothing was changed");
         }
         if (address.isLoopbackAddress() || address.isLinkLocalAddress()) {
             throw new ConsoleException(word + " cannot be reached from other networks; nothing was changed");

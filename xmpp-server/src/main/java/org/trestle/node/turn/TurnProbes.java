@@ -7,7 +7,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.turn.RelayProbes.Probed;
 import org.trestle.turn.probe.ProbeVerdict.Outcome;
 
-/** How {@code turn probe} is told: a failure when one did not come back. */
+/** Formats the output of {@code turn probe}. The command fails if any probe did not return. */
 final class TurnProbes {
     private static final Fields<Probed> PROBE = Fields.<Probed>of()
             .with("from", Schema.TEXT, Probed::from)

@@ -5,7 +5,7 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 import org.trestle.node.turn.RelayRefusals.Told;
 
-/** How {@code turn refusals} is told. */
+/** Formats the output of {@code turn refusals}. */
 final class TurnRefusals {
     private static final Fields<Told> REFUSAL = Fields.<Told>of()
             .with("cause", Schema.TEXT, told -> told.line().cause())
@@ -22,7 +22,8 @@ final class TurnRefusals {
             "refusals",
             REFUSAL,
             TurnRefusals::words,
-            "nobody was refused since the nodes started (a first 401 and stale nonces are normal, and not here)");
+            "no client was refused since the nodes started (an initial 401 and stale nonces are "
+                    + "normal and not listed)");
 
     private TurnRefusals() {}
 

@@ -18,7 +18,7 @@ import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.journal.Printable;
 
-/** The values of the relay's rows; those of a newer format are left out. */
+/** Encodes and decodes the values of the TURN tables. Rows in a newer format are skipped. */
 final class TurnRows {
     private static final Logger log = LoggerFactory.getLogger(TurnRows.class);
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -72,7 +72,7 @@ final class TurnRows {
         return FORMAT.write(out -> out.writeLong(number));
     }
 
-    /** The number of a row; 0 when there is none. */
+    /** Returns the number stored in a row, or 0 if there is none. */
     static long number(@Nullable Row row) {
         Long number = row == null ? null : decode(row, DataInputStream::readLong);
         return number == null ? 0 : number;
@@ -103,7 +103,7 @@ final class TurnRows {
             int sharedPort = in.readInt();
             PortRange ports = new PortRange(in.readInt(), in.readInt());
             String name = in.readUTF();
-            // Nodes of the first format do not write it.
+            // Older nodes do not write this field.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
             NodeId node = new NodeId(row.key());
             return new RelayAddress(node, host, port, tlsPort, sharedPort, taking, ports, name, tlsHost, load);

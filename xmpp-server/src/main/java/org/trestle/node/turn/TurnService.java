@@ -32,11 +32,11 @@ import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.Transport;
 
-/** The TURN relay on this node as the rest of the node sees it; {@link TurnSwitch} changes it. */
+/** This node's TURN relay as the rest of the node sees it. {@link TurnSwitch} performs the changes. */
 public final class TurnService implements TurnControl {
     private static final Logger log = LoggerFactory.getLogger(TurnService.class);
 
-    /** The realm until the cluster has one. */
+    /** The default realm, used until the cluster has one. */
     public static final String REALM = "trestle";
 
     private final Parts parts;
@@ -49,10 +49,10 @@ public final class TurnService implements TurnControl {
     private final Subscription realms;
 
     /**
-     * What it works with.
+     * The dependencies of the service.
      *
-     * @param config the relay's own options
-     * @param fallback the node's own identity, which TLS uses when there is no other
+     * @param config the relay's options
+     * @param fallback the node's identity, which TLS uses if the relay has none of its own
      */
     public record Parts(
             NodeConfig node,
@@ -89,7 +89,10 @@ public final class TurnService implements TurnControl {
         return new ClusterRelays.Names(told.isEmpty() ? identity.name() : told, told);
     }
 
-    /** What clients over TLS are told: the operator's name, else one of the certificate that leads here; or empty. */
+    /**
+     * Returns the name advertised to TLS clients: the configured name, otherwise a name in the certificate that
+     * resolves to this relay, otherwise an empty string.
+     */
     private String tlsName() {
         String set =
                 relay.state().name() == null ? config.name() : relay.state().name();
@@ -119,22 +122,22 @@ public final class TurnService implements TurnControl {
         });
     }
 
-    /** Waits until the other nodes can read what has changed, for a bounded time: they are told later otherwise. */
+    /** Waits a bounded time until the other nodes can read the change. After a timeout, it is announced later. */
     private void tell() {
         try {
             TurnStart.await(parts.relays().changed());
         } catch (ConsoleException late) {
-            log.debug("the cluster is told of the relay later: {}", late.getMessage());
+            log.debug("announcing the relay to the cluster failed; will retry: {}", late.getMessage());
         }
     }
 
-    /** The node has other certificates, or the cluster another realm. */
+    /** Applies a change of the node's certificates or the cluster's realm. */
     public void refresh() {
         relay.refresh();
         found.look();
     }
 
-    /** The files of the relay's certificate may have been renewed. Only in turn of the node's changes. */
+    /** Reloads the relay's certificate if its files have been renewed. The caller must hold the node's change lock. */
     public void renew() {
         NodeState.Certificate newer = identity.follow(state());
         parts.changes().unattended("relay-certificate-renewal", () -> {
@@ -268,7 +271,7 @@ public final class TurnService implements TurnControl {
                 running == null ? null : relay.draining().deadline());
     }
 
-    /** Why the relay does not run that is switched on; null when it does, or is switched off. */
+    /** Returns why the relay is not running although it is enabled, or null if it is running or disabled. */
     public @Nullable String trouble() {
         return relay.enabled() && relay.relay() == null ? words(null) : null;
     }
@@ -295,13 +298,13 @@ public final class TurnService implements TurnControl {
         return "TURN server not running" + (why == null ? "; \"turn enable\" starts it" : ": " + why);
     }
 
-    /** Takes a connection over that a shared port has accepted; null while the relay does not run. */
+    /** Takes over a connection that a shared port has accepted. Returns null if the relay is not running. */
     public @Nullable CompletionStage<Void> adopt(Channel channel, RelayServer.Adopted whose) {
         NodeRelay running = relay.relay();
         return running == null ? null : running.adopt(channel, whose);
     }
 
-    /** What is wrong with the certificate of the relay. Any thread. */
+    /** Returns the problems with the relay's certificate. Thread-safe. */
     public List<Concern> concerns() {
         List<Concern> found = new ArrayList<>(identity.concerns());
         String told = tlsName();
@@ -310,40 +313,40 @@ public final class TurnService implements TurnControl {
                     Concern.Kind.NAME_MISSING,
                     told,
                     TurnNames.uncovered(identity.now().certificateFile(), told),
-                    "\"turn certs <key> <crt>\" takes another one"));
+                    "\"turn certs <key> <crt>\" installs another one"));
         }
         return found;
     }
 
-    /** What clients of the relay are shown over TLS. */
+    /** Returns the identity that the relay presents to TLS clients. */
     public TurnIdentity identity() {
         return identity;
     }
 
-    /** The address that clients of the relay come to; null while it does not run. */
+    /** Returns the address advertised to the relay's clients, or null if the relay is not running. */
     public @Nullable InetAddress reached() {
         NodeRelay running = relay.relay();
         return running == null ? null : running.plan().reached();
     }
 
-    /** Counters for the node's meters; none while it does not run. */
+    /** Returns the relay counters for metrics, or an empty list if the relay is not running. */
     List<RelayCounters> counters() {
         NodeRelay running = relay.relay();
         return running == null ? List.of() : running.counters();
     }
 
-    /** Counters of the relay's sockets, for the node's meters; none while it does not run. */
+    /** Returns the socket counters for metrics, or an empty list if the relay is not running. */
     List<NetCounters> netCounters() {
         NodeRelay running = relay.relay();
         return running == null ? List.of() : running.netCounters();
     }
 
-    /** Allocations now whose clients come over this transport, for the node's meters. */
+    /** Returns the current number of allocations whose clients use this transport, for metrics. */
     long allocations(Transport transport) {
         return counters().stream().mapToLong(loop -> loop.get(transport)).sum();
     }
 
-    /** Connections of clients over TCP, TLS and DTLS, for the node's meters. */
+    /** Returns the number of client connections over TCP, TLS and DTLS, for metrics. */
     int connections() {
         NodeRelay running = relay.relay();
         return running == null ? 0 : running.connections();

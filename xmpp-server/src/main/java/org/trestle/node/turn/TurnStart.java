@@ -19,11 +19,11 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.relay.Alternates;
 
-/** What it takes to open a relay on this node: a plan of its addresses, ports that are free, the parts it shares. */
+/** Starts a relay on this node: plans its addresses, checks that its ports are free, and supplies its dependencies. */
 public final class TurnStart {
     private static final Logger log = LoggerFactory.getLogger(TurnStart.class);
 
-    /** How long a relay may take to start, stop or answer. */
+    /** The timeout for a relay to start, stop or answer. */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final TurnService.Parts parts;
@@ -49,14 +49,14 @@ public final class TurnStart {
         }
         if (listen.shared() == plan.tlsPort()) {
             throw new ConsoleException("port " + listen.shared()
-                    + " takes TURN over TLS already, beside XMPP (trestle.listen.shared): choose another port"
-                    + " for TLS alone");
+                    + " already accepts TURN over TLS together with XMPP (trestle.listen.shared): choose "
+                    + "another port for TLS alone");
         }
         return plan.withShared(
                 listen.shared(), Listening.of(List.of(listen.address())).addresses());
     }
 
-    /** Opens the relay that {@code now} asks for. */
+    /** Starts a relay with the settings in {@code now}. */
     NodeRelay relay(TurnState now, String realm, Alternates alternates) throws ConsoleException {
         RelayPlan plan = plan(now);
         check(plan, null);
@@ -71,7 +71,7 @@ public final class TurnStart {
                         identity.keys(),
                         Set.of(listen.client(), listen.component(), listen.cluster(), listen.shared()),
                         parts.relays()::relayedPorts));
-        NodeRelay relay = orGiveUp(starting, PATIENCE, late -> late.stop("it was waited for no longer"));
+        NodeRelay relay = orGiveUp(starting, PATIENCE, late -> late.stop("starting it timed out"));
         TurnConfig config = parts.config();
         log.info(
                 "TURN relay on {} port {}{}, relayed ports {}-{}",
@@ -83,7 +83,10 @@ public final class TurnStart {
         return relay;
     }
 
-    /** Brings a relay that runs to where {@code now} has it; returns how many allocations have ended for that. */
+    /**
+     * Moves a running relay to the addresses in {@code now}, and returns the number of allocations that ended as a
+     * result.
+     */
     int move(NodeRelay running, TurnState now) throws ConsoleException {
         RelayPlan plan = plan(now);
         check(plan, running.plan());
@@ -91,9 +94,9 @@ public final class TurnStart {
     }
 
     /**
-     * Whether all ports are free; the words say who has one.
+     * Checks that all ports are free. The exception names the process that holds a port.
      *
-     * @param ours where our own relay listens already; null when it does not run
+     * @param ours the plan of the running relay, whose ports are excluded; null if none is running
      */
     public static void check(RelayPlan plan, @Nullable RelayPlan ours) throws ConsoleException {
         List<Ports.Port> ports = ports(plan);
@@ -115,7 +118,7 @@ public final class TurnStart {
         return ports;
     }
 
-    /** Waits for the relay, on a thread that may block. */
+    /** Waits for the relay. The calling thread must be allowed to block. */
     static <T> T await(CompletionStage<T> stage) throws ConsoleException {
         return await(stage, PATIENCE);
     }
@@ -125,7 +128,7 @@ public final class TurnStart {
                 stage, most, "the relay did not answer within " + most.toSeconds() + " s; type \"turn restart\"");
     }
 
-    /** As {@link #await}; what comes later than that is undone, or its ports would be taken by nobody. */
+    /** Like {@link #await}, but undoes a result that arrives after the timeout, so that its ports are not leaked. */
     static <T> T orGiveUp(CompletionStage<T> stage, Duration most, Consumer<T> undo) throws ConsoleException {
         try {
             return await(stage, most);

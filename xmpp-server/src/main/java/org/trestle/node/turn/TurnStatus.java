@@ -12,9 +12,9 @@ import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
-/** {@code turn status}. */
+/** The output of {@code turn status}. */
 record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusals, Map<String, KeyUse> keys) {
-    /** The most users that are shown; JSON has all. */
+    /** The maximum number of users in the text output. The JSON output contains all users. */
     private static final int SHOWN = 20;
 
     private static final Fields<TurnStatus> NUMBERS = Fields.<TurnStatus>of()

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 
-/** Turns this node's relay on and off and moves it: one change after the other, on threads that may block. */
+/** Starts, stops and moves this node's relay. Changes run one at a time on threads that may block. */
 final class TurnSwitch {
     private static final Logger log = LoggerFactory.getLogger(TurnSwitch.class);
 
@@ -27,7 +27,7 @@ final class TurnSwitch {
     private final Supplier<String> realm;
     private final Drain drain;
 
-    /** Held while the relay is changed; nothing on an event loop ever takes it. */
+    /** Held while the relay is being changed. It is never acquired on an event loop. */
     private final ReentrantLock order = new ReentrantLock();
 
     private final ExecutorService later = Executors.newSingleThreadExecutor(task -> {
@@ -40,7 +40,7 @@ final class TurnSwitch {
     private volatile @Nullable String failure;
     private final AtomicInteger ended = new AtomicInteger();
 
-    /** @param realm the one that counts at each moment */
+    /** @param realm supplies the current realm */
     TurnSwitch(
             TurnService.Parts parts, TurnStart starts, TurnIdentity identity, Supplier<String> realm, TurnState state) {
         this.parts = parts;
@@ -52,12 +52,12 @@ final class TurnSwitch {
         this.drain = new Drain(parts.timers(), parts.relays(), () -> later(this::stopDrained));
     }
 
-    /** Does {@code task} after what is being done; from any thread, without waiting. */
+    /** Queues {@code task} to run after the current change. Thread-safe and non-blocking. */
     void later(Runnable task) {
         try {
             later.execute(task);
         } catch (RejectedExecutionException stopping) {
-            log.debug("a change of the relay came while the node stops");
+            log.debug("ignoring a change of the relay because the node is stopping");
         }
     }
 
@@ -76,24 +76,27 @@ final class TurnSwitch {
         }
     }
 
-    /** The relay that runs now, or null. */
+    /** Returns the running relay, or null. */
     @Nullable
     NodeRelay relay() {
         return relay;
     }
 
-    /** Why it did not start the last time, or null. */
+    /** Returns why the last start failed, or null. */
     @Nullable
     String failure() {
         return failure;
     }
 
-    /** Allocations that have ended since the node started because the relay has left an address. */
+    /**
+     * Returns the number of allocations that have ended since the node started because the relay stopped using an
+     * address.
+     */
     int ended() {
         return ended.get();
     }
 
-    /** What it is to be like. */
+    /** Returns the desired settings. */
     TurnState state() {
         return state;
     }
@@ -110,7 +113,7 @@ final class TurnSwitch {
         return now.enabled() == null ? config.enabled() : now.enabled();
     }
 
-    /** Starts with the node; a port that is taken keeps the relay off, and nothing else. */
+    /** Starts the relay at node startup. A port conflict keeps the relay off but affects nothing else. */
     void begin() {
         if (!enabled(state)) {
             return;
@@ -119,12 +122,12 @@ final class TurnSwitch {
             inOrder(() -> start(state));
         } catch (ConsoleException refused) {
             log.error(
-                    "the TURN relay does not start: {}; XMPP goes on. \"turn enable\" tries again",
+                    "the TURN relay does not start: {}; XMPP keeps running. \"turn enable\" tries again",
                     refused.getMessage());
         }
     }
 
-    /** Brings the relay to {@code after}; when that fails it is as it was. */
+    /** Applies the settings in {@code after}. If that fails, the previous settings remain in effect. */
     void change(TurnState after) throws ConsoleException {
         inOrder(() -> changeTo(after));
     }
@@ -159,13 +162,13 @@ final class TurnSwitch {
         }
         int gone = starts.move(running, after);
         ended.addAndGet(gone);
-        log.info(
-                "the TURN relay is on {} now; {} allocations have ended for that",
-                running.plan().words(),
-                gone);
+        log.info("TURN relay moved to {}; closed {} allocations", running.plan().words(), gone);
     }
 
-    /** What counts is why the change failed, also when the relay did not run before it for a reason of its own. */
+    /**
+     * Restores the previous settings. The caller reports why the change failed, even if the relay also fails to start
+     * with those.
+     */
     private void goBack(TurnState before, ConsoleException refused) {
         if (!enabled(before)) {
             return;
@@ -177,20 +180,20 @@ final class TurnSwitch {
         }
     }
 
-    /** The node has other certificates, or the cluster another realm. */
+    /** Applies a change of the node's certificates or the cluster's realm. */
     void refresh() {
         try {
             inOrder(() -> {
                 identity.renew(state);
                 NodeRelay running = relay;
                 if (running != null && !running.realm().equals(realm.get())) {
-                    log.info("the realm is {} now: the relay starts anew", realm.get());
+                    log.info("the realm changed to {}; restarting the relay", realm.get());
                     stop("the realm has changed");
                     start(state);
                 }
             });
         } catch (ConsoleException unusable) {
-            log.warn("the TURN relay stays as it is: {}", unusable.getMessage());
+            log.warn("the TURN relay was not reconfigured: {}", unusable.getMessage());
         }
     }
 
@@ -224,11 +227,11 @@ final class TurnSwitch {
                 }
             });
         } catch (ConsoleException stuck) {
-            log.warn("the TURN relay did not stop in good order: {}", stuck.getMessage());
+            log.warn("the TURN relay did not stop gracefully: {}", stuck.getMessage());
         }
     }
 
-    /** Takes no new allocations, and stops when none is left or after {@code most}. */
+    /** Refuses new allocations, and stops the relay when none are left or after {@code most}. */
     void drain(Duration most) throws ConsoleException {
         inOrder(() -> {
             NodeRelay running = relay;
@@ -246,7 +249,7 @@ final class TurnSwitch {
         });
     }
 
-    /** Starts when it does not run, and takes new allocations again. */
+    /** Starts the relay if it is not running, and accepts new allocations again. */
     void resume() throws ConsoleException {
         inOrder(() -> {
             drain.end();
@@ -262,7 +265,7 @@ final class TurnSwitch {
         });
     }
 
-    /** Waits for allocations as long as the configuration says; new ones are refused meanwhile. */
+    /** Waits for allocations to end for the configured time, and refuses new ones meanwhile. */
     void finish() {
         NodeRelay running = relay;
         if (running == null || config.drain().isZero() || running.quotas().total() == 0) {
@@ -284,12 +287,12 @@ final class TurnSwitch {
         waiting.end();
     }
 
-    /** Nothing is done later from now on; what has begun is interrupted. */
+    /** Stops running queued tasks and interrupts the current one. */
     void noMore() {
         later.shutdownNow();
     }
 
     void close() throws ConsoleException {
-        inOrder(() -> stop("the node stops"));
+        inOrder(() -> stop("the node is stopping"));
     }
 }

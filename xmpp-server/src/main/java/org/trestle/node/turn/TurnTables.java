@@ -26,20 +26,23 @@ import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.stun.LongTermKey;
 
 /**
- * What the relays of a cluster share, so that each of them accepts the same: users, keys, what was revoked, the realm. A
- * change counts on every node as soon as its entry is there. Reads are local.
+ * The replicated settings that make all relays of a cluster accept the same credentials: users, keys, revocations and
+ * the realm. A change takes effect on each node as soon as that node applies it. Reads are local.
  */
 public final class TurnTables implements AutoCloseable {
-    /** How long credentials are good for unless set otherwise: a working day with its longest call. */
+    /** The default lifetime of credentials, which covers a working day and its longest call. */
     public static final Duration LIFETIME = Duration.ofHours(12);
 
-    /** The most static users: each is held in memory on every node. */
+    /** The maximum number of static users. Every node keeps all of them in memory. */
     public static final int MOST_USERS = 10_000;
 
     private static final String USERS = "turn-users";
     private static final String KEYS = "turn-keys";
 
-    /** With a dot, because a node that joins a cluster may drop its own: the key that was made without being asked for. */
+    /**
+     * The table of the automatically generated key. Its name begins with a dot, so that a joining node may discard its
+     * own copy.
+     */
     private static final String MADE_KEYS = ".turn-keys";
 
     private static final String RELAYS = ".turn-relays";
@@ -47,12 +50,12 @@ public final class TurnTables implements AutoCloseable {
     private static final String REALM = "realm";
     private static final String LIFETIME_KEY = "lifetime";
 
-    /** Has a row while time-limited credentials are switched off. */
+    /** This row exists while time-limited credentials are disabled. */
     private static final String TIME_LIMITED = "time-limited";
 
     private static final int SECRET_BYTES = 30;
     private static final String MEANWHILE =
-            "somebody else changed this at the same moment; look with \"turn credentials list\"";
+            "this was changed concurrently; check the result with \"turn credentials list\"";
 
     private final Tables tables;
     private final SecureRandom random;
@@ -61,7 +64,7 @@ public final class TurnTables implements AutoCloseable {
     private final List<Subscription> subscriptions;
     private volatile Read read = new Read(-1, CredentialBook.EMPTY);
 
-    /** A book, and after how many changes it was made. */
+    /** A cached snapshot and the change count at which it was built. */
     private record Read(long after, CredentialBook book) {}
 
     public TurnTables(Tables tables, SecureRandom random) {
@@ -73,7 +76,7 @@ public final class TurnTables implements AutoCloseable {
                 .toList();
     }
 
-    /** All credentials of this moment; made anew at the first call after a change. */
+    /** Returns the current credentials. The snapshot is rebuilt on the first call after a change. */
     public CredentialBook book() {
         long now = changes.get();
         Read last = read;
@@ -92,7 +95,7 @@ public final class TurnTables implements AutoCloseable {
         return new CredentialBook(users, keys, revocations.all(), setting(TIME_LIMITED) == null);
     }
 
-    /** The table that has a key. */
+    /** Returns the table that contains the key of this epoch. */
     private String tableOf(int epoch) {
         return tables.get(MADE_KEYS, TurnRows.key(epoch)) == null ? KEYS : MADE_KEYS;
     }
@@ -116,7 +119,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(Change.of().delete(USERS, key, row.version()));
     }
 
-    /** Makes the first key when there is none yet; done by every node that serves, and harmless. */
+    /** Creates the first key if there is none. Every running node calls this, which is safe. */
     public CompletionStage<Void> ensureKey(Instant now) {
         if (!tables.rows(KEYS).isEmpty() || !tables.rows(MADE_KEYS).isEmpty()) {
             return CompletableFuture.completedFuture(null);
@@ -129,9 +132,9 @@ public final class TurnTables implements AutoCloseable {
     }
 
     /**
-     * Takes a new key into use; all others stay as they are.
+     * Activates a new key and leaves the other keys unchanged.
      *
-     * @param secret one that others have too, or null for one of our own making
+     * @param secret a secret shared with other programs, or null to generate one
      */
     public CompletionStage<SharedKey> rotate(@Nullable String secret, Instant now) {
         List<SharedKey> keys = new ArrayList<>(book().keys());
@@ -154,7 +157,8 @@ public final class TurnTables implements AutoCloseable {
         if (secret != null && keys.stream().anyMatch(key -> key.secret().equals(secret))) {
             return failed(
                     Obstacle.CONFLICT,
-                    "this key is there already, and older ones do not come back: take another; nothing was changed");
+                    "this key is there already, and an older key cannot be reactivated: choose another; "
+                            + "nothing was changed");
         }
         SharedKey fresh = new SharedKey(next, secret == null ? secret() : secret, now, null);
         change.put(KEYS, TurnRows.key(next), TurnRows.encode(fresh), Change.ABSENT);
@@ -162,7 +166,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(change).thenApply(done -> fresh);
     }
 
-    /** The key with which new credentials are made, when this is its secret; else null. */
+    /** Returns the key that issues new credentials if it has this secret, otherwise null. */
     @Nullable
     SharedKey inUse(String secret) {
         return book().keys().stream()
@@ -171,7 +175,7 @@ public final class TurnTables implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Refuses everything made with a key from now on. */
+    /** Invalidates all credentials derived from a key. */
     public CompletionStage<Void> retire(int epoch, Instant now) {
         String table = tableOf(epoch);
         Row row = tables.get(table, TurnRows.key(epoch));
@@ -186,8 +190,8 @@ public final class TurnTables implements AutoCloseable {
         if (book().keys().stream().filter(SharedKey::valid).count() == 1) {
             return failed(
                     Obstacle.CONFLICT,
-                    "this is the only valid key, and clients would get no credentials; make another one first: "
-                            + "\"turn credentials rotate\"");
+                    "this is the only valid key, and clients would get no credentials; create another "
+                            + "one first: \"turn credentials rotate\"");
         }
         Change.Builder change = Change.of().put(table, row.key(), TurnRows.encode(key.retired(now)), row.version());
         revocations.drop(
@@ -198,19 +202,21 @@ public final class TurnTables implements AutoCloseable {
     }
 
     /**
-     * Refuses everything that was made for {@code name} until now, here or by whoever else has a key, whatever its expiry;
-     * forgets revocations that no longer matter. What {@link CredentialBook#issue} makes from then on is good.
+     * Invalidates all credentials issued for {@code name} so far, by this cluster or any other holder of a key,
+     * regardless of their expiry. Also deletes obsolete revocations. Credentials that {@link CredentialBook#issue}
+     * issues afterwards are valid.
      */
     public CompletionStage<Void> revoke(String name) {
         List<SharedKey> keys = book().keys();
         if (keys.isEmpty()) {
-            return failed(Obstacle.CONFLICT, "there is no key yet, so nobody has time-limited credentials");
+            return failed(Obstacle.CONFLICT, "there is no key yet, so there are no time-limited credentials to revoke");
         }
         if (revocations.full(name)) {
             return failed(
                     Obstacle.CONFLICT,
-                    "there are " + Revocations.MOST + " revoked names, which is the limit; make a new key and "
-                            + "retire the others: \"turn credentials rotate\", \"turn credentials retire\"");
+                    "there are " + Revocations.MOST
+                            + " revoked names, which is the limit; create a new key and retire the others: \"turn "
+                            + "credentials rotate\", \"turn credentials retire\"");
         }
         Change.Builder change = Change.of();
         revocations.drop(change, keys, name);
@@ -218,7 +224,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(change);
     }
 
-    /** The realm, or null while the domain is it. */
+    /** Returns the cluster's realm, or null if none has been set. */
     public @Nullable String realm() {
         return setting(REALM);
     }
@@ -227,7 +233,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(Change.of().put(SETTINGS, REALM, utf8(realm)));
     }
 
-    /** How long fresh credentials are good for. */
+    /** Returns the lifetime of newly issued credentials. */
     public Duration lifetime() {
         String text = setting(LIFETIME_KEY);
         return text == null ? LIFETIME : Duration.ofSeconds(Long.parseLong(text));
@@ -237,7 +243,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(Change.of().put(SETTINGS, LIFETIME_KEY, utf8(Long.toString(lifetime.toSeconds()))));
     }
 
-    /** Whether time-limited credentials are made and accepted; they are unless this was called. */
+    /** Enables or disables time-limited credentials. They are enabled by default. */
     public CompletionStage<Void> timeLimited(boolean on) {
         if (on == book().timeLimited()) {
             return CompletableFuture.completedFuture(null);
@@ -246,7 +252,7 @@ public final class TurnTables implements AutoCloseable {
                 on ? Change.of().delete(SETTINGS, TIME_LIMITED) : Change.of().put(SETTINGS, TIME_LIMITED, utf8("off")));
     }
 
-    /** The relays that their nodes have told of, ordered by node; their nodes may be down. */
+    /** Returns the announced relays, ordered by node. Their nodes may be down. */
     public List<RelayAddress> relays() {
         return TurnRows.all(tables.rows(RELAYS), TurnRows::relay);
     }
@@ -270,7 +276,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(Change.of().delete(RELAYS, node.value()));
     }
 
-    /** Calls {@code changed} after each change of the realm; must not block. */
+    /** Calls {@code changed}, which must not block, after each change of the realm. */
     public Subscription watchRealm(Runnable changed) {
         return tables.watch(SETTINGS, (before, after) -> {
             Row row = after == null ? before : after;

@@ -1,6 +1,6 @@
 /**
- * The TURN relay in a node: what the cluster shares about it (users, keys, realm, which relays are alive), in replicated
- * tables, and what one relay does. Imports the cluster's tables, the relay, and the node's configuration.
+ * The TURN relay as part of a node: the replicated settings (users, keys, realm and announced relays) and the operation
+ * of the local relay. This package imports the cluster's tables, the relay module and the node's configuration.
  */
 @NullMarked
 package org.trestle.node.turn;

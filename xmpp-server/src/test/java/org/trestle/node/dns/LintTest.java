@@ -66,7 +66,7 @@ final class LintTest {
     void clientsGoToTheDomainItself() {
         String[] zone =
                 FakeZones.right("_xmpp-client.*xmpp1.*", "example.com. 300 IN A 10.61.7.1", "_xmpp-client.*", "");
-        only(new FakeZones().server("10.0.0.53", zone), Set.of(), "clients know 10.61.7.1 alone");
+        only(new FakeZones().server("10.0.0.53", zone), Set.of(), "clients know only 10.61.7.1 ");
     }
 
     @Test
@@ -89,7 +89,7 @@ final class LintTest {
         only(
                 new FakeZones().server("10.0.0.53", FakeZones.right("_xmpp-client", "_xmpps-client")),
                 Set.of(),
-                "only clients that begin with TLS");
+                "only clients that use direct TLS");
     }
 
     @Test
@@ -120,7 +120,7 @@ final class LintTest {
         only(
                 new FakeZones().server("10.0.0.53", FakeZones.right("A 10.61.7.3", "A 203.0.113.9")),
                 Set.of(),
-                "leads to 203.0.113.9, where no node of this cluster is known to be");
+                "leads to 203.0.113.9, which is not a known address of any node of this cluster");
     }
 
     @Test
@@ -140,7 +140,7 @@ final class LintTest {
                                 FakeZones.right(
                                         "_xmpp-client._tcp.example.com. 300", "_xmpp-client._tcp.example.com. 86400")),
                 Set.of(),
-                "_xmpp-client._tcp.example.com may be remembered for 1 d 0 h (TTL 86400)",
+                "_xmpp-client._tcp.example.com may be cached for 1 d 0 h (TTL 86400)",
                 "TTL of 300");
     }
 
@@ -153,14 +153,14 @@ final class LintTest {
                 Set.of(),
                 "resolvers disagree about _xmpp-client._tcp.example.com: 10.0.0.53 says",
                 "10.0.1.53 says",
-                "; 10.0.1.53 has an old answer, and keeps it for up to 5 min",
+                "; 10.0.1.53 has a stale answer, and caches it for up to 5 min",
                 "flush the cache of that resolver");
     }
 
     @Test
     void aResolverThatIsNotThere() {
         FakeZones zones = new FakeZones().server("10.0.0.53", FakeZones.right()).silent("10.0.1.53");
-        only(zones, Set.of(), "the resolver 10.0.1.53 does not answer", "see that it runs");
+        only(zones, Set.of(), "the resolver 10.0.1.53 does not answer", "check that it is running");
     }
 
     @Test
@@ -169,7 +169,11 @@ final class LintTest {
                 .server("10.0.0.53", FakeZones.right())
                 .server("10.0.1.53")
                 .failing("10.0.1.53", 99);
-        only(zones, Set.of(), "the resolver 10.0.1.53 answers every question with SERVFAIL", "let it answer");
+        only(
+                zones,
+                Set.of(),
+                "the resolver 10.0.1.53 answers every query with SERVFAIL",
+                "allow this host to query it");
     }
 
     @Test
@@ -180,6 +184,6 @@ final class LintTest {
                         .server("10.0.1.53", FakeZones.right())
                         .failing("10.0.1.53", 2),
                 Set.of(),
-                "the resolver 10.0.1.53 fails now and then: 2 of 4 questions for _xmpp-client._tcp.example.com (SERVFAIL)");
+                "the resolver 10.0.1.53 fails intermittently: 2 of 4 queries for _xmpp-client._tcp.example.com (SERVFAIL)");
     }
 }

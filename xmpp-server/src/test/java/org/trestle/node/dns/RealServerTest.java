@@ -123,7 +123,7 @@ final class RealServerTest {
         assertTrue(found.get(0).words().contains("alias.example.com) names an alias (CNAME)"), found::toString);
         assertTrue(
                 found.get(1).words().contains("_xmpp-component._tcp.example.com has no SRV record")
-                        && found.get(1).words().endsWith("says NXDOMAIN, and may be remembered for 1 min 0 s"),
+                        && found.get(1).words().endsWith("says NXDOMAIN, and may be cached for 1 min 0 s"),
                 found::toString);
         Places places = Places.of(resolver, "_xmpp-client._tcp.example.com")
                 .toCompletableFuture()

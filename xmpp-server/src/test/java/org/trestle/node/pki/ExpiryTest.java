@@ -23,11 +23,11 @@ final class ExpiryTest {
         assertEquals(1, due(Duration.ofDays(30)).size());
         assertEquals(List.of(), due(Duration.ofDays(30).minusHours(2)));
         assertEquals(
-                List.of("the certificate own.crt of this node ends in 29 days (" + end
+                List.of("the certificate own.crt of this node expires in 29 days (" + end
                         + "); \"xmpp certs <key> <crt>\" installs another"),
                 due(Duration.ofDays(29)));
-        assertTrue(due(Duration.ofDays(1)).get(0).contains("ends in 1 day ("));
-        assertTrue(due(Duration.ofDays(-3)).get(0).contains("has ended ("));
+        assertTrue(due(Duration.ofDays(1)).get(0).contains("expires in 1 day ("));
+        assertTrue(due(Duration.ofDays(-3)).get(0).contains("has expired ("));
     }
 
     @Test
@@ -36,7 +36,8 @@ final class ExpiryTest {
         List<String> due = expiry.due(own, Map.of("example.net", other), now);
         assertEquals(2, due.size());
         assertTrue(
-                due.get(1).startsWith("the certificate other.crt of the domain example.net ends in "), due.toString());
+                due.get(1).startsWith("the certificate other.crt of the domain example.net expires in "),
+                due.toString());
         assertTrue(due.get(1).endsWith("\"xmpp multi_domain add example.net <key> <crt>\" replaces it on all nodes"));
         assertEquals(List.of(), expiry.due(own, Map.of("example.net", other), now));
         expiry.due(own, Map.of(), now);

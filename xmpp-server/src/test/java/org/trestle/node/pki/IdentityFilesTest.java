@@ -74,14 +74,14 @@ final class IdentityFilesTest {
         PkiException refused =
                 assertThrows(PkiException.class, () -> identity(brainpool, PemText.write(brainpool.holder()), null));
         assertEquals(
-                "the key a.key is of the curve brainpoolP256r1, which TLS cannot use here; \"pki csr\" makes a key that"
-                        + " every client knows, and a request for its certificate",
+                "the key a.key uses the curve brainpoolP256r1, which TLS cannot use here; \"pki csr\" creates a key that"
+                        + " every client supports, and a request for its certificate",
                 refused.getMessage());
         Issued other = root.issue(new Wish("CN=a", "a.example"));
         refused = assertThrows(PkiException.class, () -> identity(brainpool, PemText.write(other.holder()), null));
         assertEquals(
-                "the key a.key does not belong to the certificate a.crt: take the key that the request for this certificate was"
-                        + " made with",
+                "the key a.key does not belong to the certificate a.crt: use the key with which this certificate was"
+                        + " requested",
                 refused.getMessage());
     }
 
@@ -90,7 +90,7 @@ final class IdentityFilesTest {
         Authority root = Authority.root("Root");
         Authority lower = root.below("Lower");
         assertObjects(
-                "it has ended", root, new Wish("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1)));
+                "it has expired", root, new Wish("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1)));
         assertObjects(
                 "it is not valid before",
                 root,
@@ -104,7 +104,7 @@ final class IdentityFilesTest {
         assertObjects(
                 "it is not for servers", root, new Wish("CN=a", "example.com").onlyFor(KeyPurposeId.id_kp_clientAuth));
         for (String few : List.of("Ed25519", "Ed448", "RSASSA-PSS")) {
-            assertObjects("its key is of " + few, root, new Wish("CN=a", "example.com").with(Authority.key(few)));
+            assertObjects("its key uses " + few, root, new Wish("CN=a", "example.com").with(Authority.key(few)));
         }
         assertObjects("it is signed with SHA1withECDSA", root, new Wish("CN=a", "example.com").signed("SHA1withECDSA"));
         Issued alone = lower.issue(new Wish("CN=a", "example.com"));
@@ -126,8 +126,8 @@ final class IdentityFilesTest {
         ServerIdentity identity = identity(issued, pem(half), null);
         assertEquals(List.of(), Objections.to(identity, "example.com", NOW), "a company's root may be called Upper");
         assertEquals(
-                "the chain of a.crt ends at CN=Upper, which is not known here; if clients do not have it as a root, its"
-                        + " certificate is missing in the file",
+                "the chain of a.crt ends at CN=Upper, which is not known here; unless clients trust it as a root, add its"
+                        + " certificate to the file",
                 Objections.doubt(identity, NOW));
         assertNull(Objections.doubt(
                 identity(issued, pem(half), pem(List.of(upper.certificate(), root.certificate()))), NOW));

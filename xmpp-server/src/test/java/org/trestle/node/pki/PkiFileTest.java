@@ -150,7 +150,7 @@ final class PkiFileTest {
                 PemText.write(Certificates.request(Subject.parse(List.of("CN:example.com")), new SecureRandom())
                         .request());
         assertSays(
-                "a.crt holds no certificate, but a request for one: an authority makes the certificate from it",
+                "a.crt holds no certificate, but a certificate signing request: submit it to a certificate authority to obtain the certificate",
                 request);
         assertSays("a.crt holds no certificate, but a private key", issued.keyPem());
         assertSays("a.crt is empty", new byte[0]);

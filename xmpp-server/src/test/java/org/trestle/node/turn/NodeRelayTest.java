@@ -96,7 +96,7 @@ final class NodeRelayTest {
                         () -> RelayAddresses.plan(
                                 plan.config(), outside, "0.0.0.0", "127.0.0.1", words -> plan.listen()))
                 .getMessage());
-        assertTrue(refusal.startsWith("the relay has no IPv6 address that 2001:db8::9 could stand for"), refusal);
+        assertTrue(refusal.startsWith("the relay has no IPv6 address that 2001:db8::9 could map to"), refusal);
     }
 
     private static int freePort() throws Exception {

@@ -173,7 +173,7 @@ final class TurnTablesTest {
                     return call.invoke(rows, with);
                 });
         assertTrue(refusal(new TurnTables(late, new SecureRandom()).revoke("alice"))
-                .contains("same moment"));
+                .contains("changed concurrently"));
         done(tables.revoke("alice"));
         assertEquals(2, present(tables.book().revoked().get("alice")).upToEpoch());
     }

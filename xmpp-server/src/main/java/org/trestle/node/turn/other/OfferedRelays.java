@@ -16,7 +16,7 @@ import org.trestle.turn.credentials.Issued;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.xmpp.feature.ExternalServices;
 
-/** What clients may use: the relays of the cluster, then the others. Any thread. */
+/** The TURN servers offered to clients: the cluster's relays, followed by the external servers. Thread-safe. */
 public final class OfferedRelays implements ExternalServices {
     private static final Duration LIFETIME = Duration.ofHours(12);
 
@@ -73,7 +73,7 @@ public final class OfferedRelays implements ExternalServices {
         };
     }
 
-    /** What this relay takes; null when it lacks what is needed to make it. */
+    /** Returns credentials for this server, or null if its settings are insufficient to create them. */
     static @Nullable Login login(OtherRelay relay, String name, Instant now) {
         if (relay.isShortTerm()) {
             SharedKey key = new SharedKey(1, relay.value(Field.SHARED_SECRET), Instant.EPOCH, null);

@@ -9,27 +9,27 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.probe.ProbeTarget.Way;
 
 /**
- * A relay that is no node of the cluster.
+ * An external TURN server, which is not a node of the cluster.
  *
- * @param id given by us; never changes
- * @param values what is set; a field that is not set is not there
+ * @param id a generated ID that never changes
+ * @param values the settings; unset fields are absent
  */
 public record OtherRelay(String id, Map<Field, String> values) {
-    /** The port of TURN, which all but one kind of relay have for UDP. */
+    /** The standard TURN port, which all server types except one use for UDP. */
     private static final int TURN = 3478;
 
     private static final int HTTPS = 443;
 
-    /** What can be set, in the order in which it is shown. */
+    /** The configurable fields, in display order. */
     public enum Field {
-        /** Where call bridges and this node reach it. */
+        /** The address that call bridges and this node use. */
         SERVER_ADDRESS("serverAddress", "[\\w.:\\[\\]-]{1,253}"),
-        /** Where clients reach it. */
+        /** The address that clients use. */
         CLIENT_ADDRESS("clientAddress", "[\\w.:\\[\\]-]{1,253}"),
         REGISTRATIONS("numRegistrations", "\\d{1,9}"),
         USERNAME("username", "[^\\p{C}]{1,127}"),
         PASSWORD("password", "[^\\p{C}]{1,500}"),
-        /** Whether clients get credentials with an end, made with the shared secret. */
+        /** Whether clients get time-limited credentials derived from the shared secret. */
         SHORT_TERM("useShortTermCredentials", "true|false"),
         SHARED_SECRET("sharedSecret", "[^\\p{C}]{1,500}"),
         TYPE("type", "acano|cms|expressway|lyncEdge|standard"),
@@ -45,7 +45,7 @@ public record OtherRelay(String id, Map<Field, String> values) {
             this.form = Pattern.compile(form);
         }
 
-        /** Its name for programs. */
+        /** Returns the field's name in the API. */
         public String word() {
             return word;
         }
@@ -54,7 +54,7 @@ public record OtherRelay(String id, Map<Field, String> values) {
             return form.matcher(value).matches();
         }
 
-        /** Whether nobody is ever told its value. */
+        /** Returns whether the value is a secret that is never shown. */
         public boolean isSecret() {
             return this == PASSWORD || this == SHARED_SECRET;
         }
@@ -76,22 +76,22 @@ public record OtherRelay(String id, Map<Field, String> values) {
         values = Collections.unmodifiableMap(ordered);
     }
 
-    /** The value, or an empty text. */
+    /** Returns the value, or an empty string if it is not set. */
     public String value(Field field) {
         return values.getOrDefault(field, "");
     }
 
-    /** What it is; the default is an ordinary relay. */
+    /** Returns the server type. The default is a standard TURN server. */
     public String type() {
         return values.getOrDefault(Field.TYPE, "standard");
     }
 
-    /** Where clients are sent. */
+    /** Returns the host that is advertised to clients. */
     public String clientHost() {
         return values.getOrDefault(Field.CLIENT_ADDRESS, value(Field.SERVER_ADDRESS));
     }
 
-    /** Where this node asks. */
+    /** Returns the host that this node probes. */
     public String serverHost() {
         return values.getOrDefault(Field.SERVER_ADDRESS, value(Field.CLIENT_ADDRESS));
     }
@@ -108,7 +108,9 @@ public record OtherRelay(String id, Map<Field, String> values) {
         return type().equals("standard") || type().equals("lyncEdge") ? HTTPS : TURN;
     }
 
-    /** How to ask it, the likelier way first: whoever sets a port for TCP knows that it is open. */
+    /**
+     * Returns the transports to probe, most likely first. An operator who overrides the TCP port knows that it is open.
+     */
     List<Way> ways() {
         return value(Field.TCP_PORT).isEmpty() ? List.of(Way.UDP, Way.TCP) : List.of(Way.TCP, Way.UDP);
     }

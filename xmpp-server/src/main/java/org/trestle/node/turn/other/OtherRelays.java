@@ -24,9 +24,12 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayName;
 import org.trestle.node.turn.other.OtherRelay.Field;
 
-/** The relays that operators have named, the same on all nodes. Stages fail with {@link ConsoleException}. Any thread. */
+/**
+ * Stores the external TURN servers that operators have configured, replicated to all nodes. Stages fail with
+ * {@link ConsoleException}. Thread-safe.
+ */
 public final class OtherRelays {
-    /** Each of them is offered to every client. */
+    /** The maximum number of servers. Each of them is offered to every client. */
     public static final int MOST = 100;
 
     private static final Logger log = LoggerFactory.getLogger(OtherRelays.class);
@@ -38,21 +41,21 @@ public final class OtherRelays {
     private final AtomicLong changes = new AtomicLong();
     private volatile Read read = new Read(-1, List.of());
 
-    /** All relays, and after how many changes they were read. */
+    /** The cached servers and the change count at which they were read. */
     private record Read(long after, List<OtherRelay> relays) {}
 
     public OtherRelays(Tables tables) {
         this(tables, InetAddress::getAllByName);
     }
 
-    /** @param names how names of relays are looked up */
+    /** @param names resolves the servers' host names */
     public OtherRelays(Tables tables, RelayName.Resolver names) {
         this.tables = tables;
         this.names = names;
         tables.watch(TABLE, (before, after) -> changes.incrementAndGet());
     }
 
-    /** All, ordered by their ids; read anew at the first call after a change. */
+    /** Returns all servers, ordered by ID. They are reloaded on the first call after a change. */
     public List<OtherRelay> list() {
         long now = changes.get();
         Read last = read;
@@ -80,7 +83,7 @@ public final class OtherRelays {
         return row == null ? null : decode(row);
     }
 
-    /** Whether it can be used from here. Blocks for some seconds. */
+    /** Probes whether the server is usable from this node. Blocks for a few seconds. */
     public RelayCondition condition(OtherRelay relay, Instant now) {
         return RelayCondition.of(relay, names, now);
     }
@@ -94,7 +97,7 @@ public final class OtherRelays {
         return write(relay, Change.ABSENT);
     }
 
-    /** Sets fields; those with an empty value are not set any more, and those that are not named stay as they are. */
+    /** Updates fields. An empty value unsets a field, and fields that are not mentioned are unchanged. */
     public CompletionStage<OtherRelay> change(String id, Map<Field, String> changes) {
         Row row = tables.get(TABLE, id);
         OtherRelay before = row == null ? null : decode(row);
@@ -115,7 +118,7 @@ public final class OtherRelays {
         return tables.commit(Change.of().delete(TABLE, id).build()).thenApply(done -> null);
     }
 
-    /** Calls {@code changed} after each change; must not block. */
+    /** Calls {@code changed}, which must not block, after each change. */
     public Subscription onChange(Runnable changed) {
         return tables.watch(TABLE, (before, after) -> changed.run());
     }
@@ -131,10 +134,10 @@ public final class OtherRelays {
         return tables.commit(Change.of().put(TABLE, relay.id(), row, expected).build())
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.completedFuture(relay)
-                        : failed(Obstacle.BUSY, "somebody else changed this at the same moment; try again"));
+                        : failed(Obstacle.BUSY, "this was changed concurrently; try again"));
     }
 
-    /** Fields that only a later version knows are left out. */
+    /** Decodes a row and ignores fields that only a later version knows. */
     private static @Nullable OtherRelay decode(Row row) {
         try {
             return FORMAT.read(row.value(), in -> {

@@ -17,24 +17,24 @@ import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.xmpp.feature.ExternalServices.Login;
 
 /**
- * Whether a relay can be used, seen from this node.
+ * The status of an external TURN server as seen from this node.
  *
- * @param hosts one for each of its addresses
+ * @param hosts the result for each of its addresses
  */
 public record RelayCondition(Status status, List<Host> hosts) {
-    /** A name may have many addresses. */
+    /** The maximum number of addresses probed for one name. */
     private static final int MOST_ADDRESSES = 8;
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** The words of the older product. */
+    /** The status values of Cisco Meeting Server's API. */
     public enum Status {
         SUCCESS("success"),
-        /** The name has no address. */
+        /** The name does not resolve. */
         DNS_FAILURE("dnsFailure"),
-        /** It does not answer, or will not relay. */
+        /** The server does not answer or refuses to allocate. */
         CONNECT_FAILURE("connectFailure"),
-        /** It does not take the credentials. */
+        /** The server rejects the credentials. */
         AUTHENTICATION_FAILURE("authenticationFailure");
 
         private final String word;
@@ -48,10 +48,12 @@ public record RelayCondition(Status status, List<Host> hosts) {
         }
     }
 
-    /** One address, and what was found there. */
+    /** One address and the result of probing it. */
     public record Host(InetSocketAddress address, Found found) {}
 
-    /** Allocates on each address of the relay, by UDP or TCP, whichever is answered. Blocks for some seconds. */
+    /**
+     * Tries to allocate on each address of the server, over UDP or TCP, whichever answers. Blocks for a few seconds.
+     */
     static RelayCondition of(OtherRelay relay, RelayName.Resolver names, Instant now) {
         String name = relay.serverHost();
         InetAddress[] addresses;

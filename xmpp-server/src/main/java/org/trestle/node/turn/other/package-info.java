@@ -1,6 +1,7 @@
 /**
- * Relays that are not nodes of this cluster: operators name them once, every node offers them to its clients beside the cluster's
- * own, and finds out whether they can be used. The older product calls them turnServers, and so do its scripts.
+ * External TURN servers, which are not nodes of this cluster. Operators configure them once; every node offers them to
+ * its clients in addition to the cluster's relays, and can probe them. Cisco Meeting Server and scripts written for it
+ * call them turnServers.
  */
 @NullMarked
 package org.trestle.node.turn.other;
