@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
-/** The table of attacks in the documentation names tests; they exist, and they run. */
+/** Checks that every test named in the documentation's table of attacks exists and is enabled. */
 final class AttackTableTest {
     private static final Pattern NAMED = Pattern.compile("`(\\w+(?:Test|IT))\\.(\\w+)`");
 

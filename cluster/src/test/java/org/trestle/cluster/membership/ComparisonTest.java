@@ -16,7 +16,7 @@ import org.trestle.cluster.sim.LocalTables;
 final class ComparisonTest {
     private static final int USERS = 20_000;
 
-    /** What a guest may send at once, less what stands around the question. */
+    /** The maximum message size of a joining node, less the request's envelope. */
     private static final int MOST_BYTES = (64 << 10) - 256;
 
     private final LocalTables own = new LocalTables();
@@ -89,7 +89,7 @@ final class ComparisonTest {
         assertEquals("", losses(false));
     }
 
-    /** As on the nodes of a cluster that is set up over SSH. */
+    /** This is the situation on the nodes of a cluster that is set up over SSH. */
     @Test
     void anAccountWithoutXmppIsKnownByItsName() {
         for (String name : List.of("admin", "eyes")) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** Every version reads and writes these very bytes. */
+/** Pins the encoding, which every version must read and write. */
 final class MembershipRowsTest {
     private static final NodeId NODE = new NodeId("1f00000000000001");
     private static final Instant THEN = Instant.ofEpochMilli(0x0102030405L);

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.state.Limits;
 
-/** Whoever leaves a cluster takes all rows along, however big they are. */
+/** Tests that a node that leaves a cluster keeps all rows, regardless of their size. */
 final class StateCopyTest {
     private static final String SMALL = "settings";
     private static final String BIG = "of-account.offline";

@@ -89,7 +89,7 @@ final class ClusterCaTest {
             damaged[at] = (byte) (damaged[at] == 'A' ? 'B' : 'A');
             try {
                 ca.issue(NODE, damaged, NOW);
-                // The only damage that may pass is none: line ends do not count in PEM.
+                // Only a change to a line break may go unnoticed, because line breaks are insignificant in PEM.
                 assertTrue(request[at] == '\n', "damage at " + at + " was not seen");
             } catch (IOException seen) {
                 assertTrue(seen.getMessage().contains("certificate request"), seen.getMessage());

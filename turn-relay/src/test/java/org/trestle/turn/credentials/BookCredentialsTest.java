@@ -83,7 +83,10 @@ final class BookCredentialsTest {
         assertTrue(late.detail().startsWith("expired 3 h ago"), late.detail());
     }
 
-    /** The only key of a name that has no good one; without it, the password is wrong. */
+    /**
+     * Returns the only retired key of a username that has no valid key. A request that does not match it gets "wrong
+     * password".
+     */
     private RelayCredentials.Retired retired(Issued issued) {
         RelayCredentials.Unknown unknown = assertInstanceOf(RelayCredentials.Unknown.class, ask(issued.username()));
         assertEquals(Refusal.WRONG_PASSWORD, unknown.reason());

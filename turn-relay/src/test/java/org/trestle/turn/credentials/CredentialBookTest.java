@@ -114,7 +114,7 @@ final class CredentialBookTest {
                 Map.of(), List.of(keys), Map.of("alice@example.com", new Revocation(generation, upToEpoch)));
     }
 
-    /** As a program makes them that has the key and knows the formula. */
+    /** Creates credentials as an external program would that has the key and knows the formula. */
     private static Issued external(SharedKey key, String username) {
         return new Issued(username, TimeLimited.password(key.secret(), username), NOW, key.epoch());
     }

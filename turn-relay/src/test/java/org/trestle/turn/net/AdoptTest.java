@@ -33,7 +33,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A port that the relay shares with others, as 443: who speaks TURN is handed over, by ALPN or by the first bytes. */
+/**
+ * Tests a port, such as 443, that the relay shares with other protocols. TURN clients are detected by ALPN or by their
+ * first bytes.
+ */
 @EnabledOnOs(OS.LINUX)
 final class AdoptTest {
     private static final int CHANNEL = 0x4000;
@@ -78,7 +81,7 @@ final class AdoptTest {
         return front.bind(new InetSocketAddress(TestRelay.LOOPBACK, 0)).sync().channel();
     }
 
-    /** Another server, which looks at what its clients say first. */
+    /** Another server that inspects the first bytes of each connection. */
     private static final class Front extends ChannelInboundHandlerAdapter {
         private final boolean encrypted;
         private final ByteBuf first = Unpooled.buffer();
@@ -116,7 +119,7 @@ final class AdoptTest {
 
         private void handOver(ChannelHandlerContext ctx) {
             Channel channel = ctx.channel();
-            // What TLS still has for us until the relay's handlers are there is kept with the rest.
+            // Bytes that TLS delivers before the relay's handlers are installed are buffered with the rest.
             handedOver = true;
             channel.config().setAutoRead(false);
             relay.server
@@ -177,7 +180,7 @@ final class AdoptTest {
         }
     }
 
-    /** An allocation, and a packet there and back. */
+    /** Creates an allocation and relays a packet in both directions. */
     private static void relays(Link link) throws Exception {
         try (link;
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {

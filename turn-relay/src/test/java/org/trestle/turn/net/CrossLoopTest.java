@@ -19,16 +19,16 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Two clients of one relay whose allocations belong to two event loops are each other's peers. */
+/** Tests two clients of one relay that are each other's peers and whose allocations are on different event loops. */
 @EnabledOnOs(OS.LINUX)
 final class CrossLoopTest {
     private static final int CHANNEL = 0x4000;
     private static final int MOST_CLIENTS = 200;
 
-    /** So many that it would be odd if none of them came by the other loop. */
+    /** Enough clients to make it very unlikely that all of them land on the same event loop. */
     private static final int MOVES = 40;
 
-    /** A client, its way, and its relayed address. */
+    /** A client, its connection and its relayed address. */
     private record Caller(Link link, TurnClient client, TransportAddress relayed) {}
 
     @Test
@@ -61,7 +61,10 @@ final class CrossLoopTest {
         }
     }
 
-    /** RFC 8656 section 5: who sends a request again before its answer has come gets the same answer, on whichever loop. */
+    /**
+     * RFC 8656 section 5: a request retransmitted before its response arrives gets the same response, on any event
+     * loop.
+     */
     @Test
     void whatIsSentTwiceIsAnsweredAlike() throws Exception {
         List<Link> links = new ArrayList<>();
@@ -82,7 +85,7 @@ final class CrossLoopTest {
         }
     }
 
-    /** Sends one request of a new client twice at once; gives the answer, which comes twice. */
+    /** Sends a new client's request twice in a row and returns the response, which must arrive twice. */
     private static StunMessage twice(
             TestRelay relay, List<Link> links, StunMethod method, Consumer<StunWriter> attributes) throws Exception {
         TurnClient client = client(relay, links);

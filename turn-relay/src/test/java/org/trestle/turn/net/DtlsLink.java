@@ -12,7 +12,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import org.jspecify.annotations.Nullable;
 
-/** A client over DTLS, blocking. It sends its last flight again while no answer comes. */
+/** A blocking DTLS client. It retransmits its last flight until it gets a response. */
 final class DtlsLink implements Link {
 
     private static final int TRIES = 100;
@@ -89,7 +89,7 @@ final class DtlsLink implements Link {
         }
     }
 
-    /** A datagram from this client's address that its engine knows nothing of, as anybody can forge it. */
+    /** Sends a datagram from this client's address that bypasses its DTLS engine, as a spoofing attacker could. */
     void forge(byte[] datagram) throws IOException {
         socket.send(new DatagramPacket(datagram, datagram.length));
     }

@@ -17,14 +17,15 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What those who have shown nothing may cost over DTLS. */
+/** Tests the limits on what unauthenticated DTLS clients can cost. */
 @EnabledOnOs(OS.LINUX)
 final class DtlsStrangersTest {
     private static final long SECOND = 1_000_000_000L;
 
     /**
-     * Who has collected the cookies of all contexts must send all of them to make the relay answer one forged address: at
-     * 142 bytes, the shortest hello with a cookie, that is more than five times 28 kB, a long chain sent seven times.
+     * An attacker who has collected the cookies of all contexts must send all of them to make the relay answer one
+     * spoofed address. At 142 bytes for the shortest ClientHello with a cookie, that is more than five times the
+     * response of 28 kB, a long chain sent seven times.
      */
     @Test
     void aCookieOfOneAddressIsNoWeaponAgainstAnother() throws Exception {
@@ -67,7 +68,7 @@ final class DtlsStrangersTest {
         assertTrue(limit.allows(client(0x0b00_0107, 1), SECOND), "another network");
     }
 
-    /** Who knows a client's address can send from it; without the keys that must not end what the client has. */
+    /** An attacker can spoof a client's address, but without the keys that must not end the client's session. */
     @Test
     void forgedRecordsDoNotEndWhatAClientHas() throws Exception {
         TestKeys keys = new TestKeys("relay.test");

@@ -27,7 +27,7 @@ import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What clients may not do to the relay, over real sockets. After each of it the relay still relays. */
+/** Tests hostile client behavior over real sockets. The relay must still work after each case. */
 @EnabledOnOs(OS.LINUX)
 final class HostileClientsTest {
 
@@ -57,7 +57,7 @@ final class HostileClientsTest {
                 byte[] bytes = new byte[random.nextInt(120)];
                 random.nextBytes(bytes);
                 if (bytes.length > 0) {
-                    // Every kind of first byte in turn; often with the cookie of STUN.
+                    // Cycle through all first bytes, often with the STUN magic cookie.
                     bytes[0] = (byte) i;
                 }
                 if (bytes.length >= 8 && i % 3 == 0) {
@@ -203,7 +203,7 @@ final class HostileClientsTest {
                 assertTrue(answer.getLength() <= hello.length, "the answer is not larger");
             }
             byte[] forged = forged(hello);
-            // More often than handshakes may be under way: nobody with a wrong cookie has one.
+            // Send more than the handshake limit, to show that a wrong cookie does not start a handshake.
             for (int i = 0; i < 20; i++) {
                 socket.send(new DatagramPacket(forged, forged.length, relay.udp));
                 socket.receive(answer);
@@ -227,7 +227,7 @@ final class HostileClientsTest {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /** The same message with a cookie that nobody gave out. */
+    /** Returns the same ClientHello with a forged cookie. */
     private static byte[] forged(byte[] hello) {
         DtlsHello read = DtlsHello.read(hello);
         int at = read.cookieAt();
@@ -296,7 +296,7 @@ final class HostileClientsTest {
         }
     }
 
-    /** The connection ends, with an end or a reset, and nothing came before it. */
+    /** Asserts that the connection is closed or reset without any data. */
     private static void endsWithout(Socket socket) throws IOException {
         try {
             assertEquals(-1, socket.getInputStream().read());

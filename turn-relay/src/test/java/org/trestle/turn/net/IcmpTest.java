@@ -26,7 +26,9 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** Peers that cannot be reached: the kernel's ICMP errors reach the client, and harm nobody else (RFC 8656 section 11.5). */
+/**
+ * Tests that ICMP errors about unreachable peers reach the client and affect no other traffic (RFC 8656 section 11.5).
+ */
 @EnabledOnOs(OS.LINUX)
 final class IcmpTest {
     /** Type 3 (destination unreachable) in 7 bits, code 3 (port unreachable) in 9, after 16 reserved; no error data. */
@@ -75,7 +77,7 @@ final class IcmpTest {
         assertEquals(0, relay.count(NetCounters.Count.DATAGRAMS_NOT_SENT));
     }
 
-    /** An error is told in the place of the next datagram that is sent, which is not its fault. */
+    /** The kernel reports an ICMP error on the next send, which belongs to an unrelated datagram. */
     @Test
     void datagramsToOtherPeersAreNotLost() throws Exception {
         client.permit(closed);
@@ -92,7 +94,7 @@ final class IcmpTest {
         assertEquals(2L * datagrams, relay.count(RelayCounters.Count.PACKETS_TO_PEER));
     }
 
-    /** Where errors are switched off, the kernel is not asked for them, and what comes next is what the peer sends. */
+    /** With ICMP forwarding disabled, the kernel queues no errors, and the client's next message is the peer's data. */
     @Test
     void whoSwitchesThemOffHearsOfNone() throws Exception {
         relay.close();
@@ -114,7 +116,7 @@ final class IcmpTest {
         assertEquals(0, relay.count(NetCounters.Count.ICMP_ERRORS));
     }
 
-    /** However many errors come: ten in a second are told, and the relay goes on. */
+    /** At most ten errors per second are forwarded, and the relay keeps working. */
     @Test
     void aFloodOfErrorsIsNotPassedOn() throws Exception {
         client.permit(closed);
@@ -126,12 +128,15 @@ final class IcmpTest {
         assertTrue(told <= relay.count(NetCounters.Count.ICMP_ERRORS), told + " told");
         long before = relay.count(NetCounters.Count.ICMP_ERRORS);
         while (relay.count(NetCounters.Count.ICMP_ERRORS) == before) {
-            // A second later errors are looked at again.
+            // Errors are processed again after a second.
             toldDuringOneRound();
         }
     }
 
-    /** One datagram to the closed port and one to the open port and back; gives the errors that the client was told. */
+    /**
+     * Sends one datagram to the closed port and echoes one through the open port. Returns the number of ICMP errors
+     * that the client received.
+     */
     private int toldDuringOneRound() throws IOException {
         send(closed, 0);
         link.send(TurnClient.channelData(0x4000, new byte[] {1, 2, 3, 4}));

@@ -24,7 +24,7 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Each kind of client, end to end over loopback. */
+/** Tests each client transport end to end over loopback. */
 @EnabledOnOs(OS.LINUX)
 final class LegsTest {
 
@@ -64,7 +64,7 @@ final class LegsTest {
         relays(new DtlsLink(relay.udp, keys.client("DTLSv1.2")), 1_300);
     }
 
-    /** ChannelData of many sizes both ways, in order; then the allocation ends. */
+    /** Relays ChannelData of many sizes in both directions, checks their order, and deletes the allocation. */
     private static void relays(Link link, int largest) throws Exception {
         try (link;
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
@@ -151,7 +151,7 @@ final class LegsTest {
         }
     }
 
-    /** The connection carries the peer's bytes from now on; those that were sent at once with the request too. */
+    /** Binds the connection, which then carries the peer's bytes, including any sent together with the request. */
     private static void bindConnection(Link.Stream link, byte[] id) throws Exception {
         TurnClient client = new TurnClient(link);
         client.challenge(StunMethod.CONNECTION_BIND, w -> w.value(AttributeType.CONNECTION_ID, id));

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** A client's way to the relay, blocking: whole messages. */
+/** A client's blocking connection to the relay, which sends and receives whole messages. */
 interface Link extends AutoCloseable {
 
     int SECONDS = 90;
@@ -41,7 +41,7 @@ interface Link extends AutoCloseable {
         return new Stream(context.getSocketFactory().createSocket(relay.getAddress(), relay.getPort()));
     }
 
-    /** Datagrams. */
+    /** A UDP connection. */
     record Udp(DatagramSocket socket) implements Link {
         @Override
         public void send(byte[] bytes) throws IOException {
@@ -66,7 +66,7 @@ interface Link extends AutoCloseable {
         }
     }
 
-    /** Frames of a stream. */
+    /** A TCP or TLS connection. */
     final class Stream implements Link {
         private final Socket socket;
         private final DataInputStream in;

@@ -25,7 +25,7 @@ import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A relay that gets and loses addresses while it runs: calls go on. */
+/** Tests that calls continue while a running relay gains and loses addresses. */
 @EnabledOnOs(OS.LINUX)
 final class MoveTest {
     private TestRelay relay;
@@ -81,7 +81,7 @@ final class MoveTest {
         }
     }
 
-    /** Who has a connection keeps it; who sends datagrams has nobody left to send them to. */
+    /** A client with a connection keeps it, but a UDP client loses the address to which it sends. */
     @Test
     void anAddressThatIsLeftTakesItsDatagramClientsAlong() throws Exception {
         try (Link udp = Link.udp(relay.udp);

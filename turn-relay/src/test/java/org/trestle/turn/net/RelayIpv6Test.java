@@ -27,8 +27,8 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Clients and peers over sockets of IPv6. What has this tag runs in a JVM of its own, as the others run with {@code
- * java.net.preferIPv4Stack}.
+ * Tests clients and peers over IPv6 sockets. Tests with this tag run in a separate JVM, because the others run with
+ * {@code java.net.preferIPv4Stack}.
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("ipv6")

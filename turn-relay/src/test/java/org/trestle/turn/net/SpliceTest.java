@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Connections of RFC 6062 that break: they end quietly, and the other side gets what was on its way. */
+/** Tests that broken RFC 6062 connections close quietly and that the other side receives the data in flight. */
 final class SpliceTest {
     private static final IOException RESET = new IOException("Connection reset by peer");
 

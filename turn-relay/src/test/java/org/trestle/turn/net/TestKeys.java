@@ -20,7 +20,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A certificate for this test alone, and a client that trusts it. */
+/** A certificate generated for one test, and a client context that trusts it. */
 final class TestKeys {
 
     private final KeyPair key;
@@ -54,7 +54,7 @@ final class TestKeys {
         return factory.getKeyManagers()[0];
     }
 
-    /** Clients that trust this certificate alone. */
+    /** Returns a client context that trusts only this certificate. */
     SSLContext client(String protocol) throws Exception {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);

@@ -24,7 +24,7 @@ import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A relay on loopback with one user, for whom every peer is allowed. */
+/** A relay on loopback that has one user and allows every peer. */
 final class TestRelay implements AutoCloseable {
 
     static final String REALM = "trestle.test";
@@ -37,7 +37,7 @@ final class TestRelay implements AutoCloseable {
     final InetSocketAddress udp;
     final InetSocketAddress tcp;
 
-    /** With free ports; relayed ports from {@code firstPort} on. */
+    /** Starts a relay on free ports, with relayed ports starting at {@code firstPort}. */
     TestRelay(int loops, NetLimits limits, @Nullable TurnTls tls, int firstPort) throws Exception {
         this(settings(loops, limits, 0), tls, firstPort);
     }
@@ -144,7 +144,7 @@ final class TestRelay implements AutoCloseable {
         }
     }
 
-    /** Its password. */
+    /** The password of that user. */
     private static final class Password implements RelayCredentials.Key {
         private final byte[] md5 = LongTermKey.of(PasswordAlgorithm.MD5, USER, REALM, PASSWORD);
         private final byte[] sha256 = LongTermKey.of(PasswordAlgorithm.SHA_256, USER, REALM, PASSWORD);

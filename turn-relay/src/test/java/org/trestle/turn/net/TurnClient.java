@@ -39,7 +39,7 @@ final class TurnClient {
         this.link = link;
     }
 
-    /** An allocation; gives its relayed address. */
+    /** Creates an allocation and returns its relayed address. */
     TransportAddress allocate(int transport) throws IOException {
         if (nonce.length == 0) {
             challenge(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, transport));
@@ -50,7 +50,7 @@ final class TurnClient {
         return relayed.address();
     }
 
-    /** Takes a nonce. */
+    /** Obtains a nonce. */
     void challenge(StunMethod method, Consumer<StunWriter> attributes) throws IOException {
         StunMessage challenge = exchange(request(method, attributes, false));
         assertEquals(StunClass.ERROR, challenge.messageClass());
@@ -72,7 +72,7 @@ final class TurnClient {
         ask(StunMethod.REFRESH, w -> w.number(AttributeType.LIFETIME, 0));
     }
 
-    /** A signed request that must succeed. */
+    /** Sends a signed request that must succeed. */
     StunMessage ask(StunMethod method, Consumer<StunWriter> attributes) throws IOException {
         StunMessage answer = exchange(request(method, attributes, true));
         assertEquals(StunClass.SUCCESS, answer.messageClass(), method + " failed");
@@ -98,7 +98,7 @@ final class TurnClient {
         return message(received());
     }
 
-    /** The next message, which must come. */
+    /** Returns the next message and fails if there is none. */
     byte[] received() throws IOException {
         byte[] message = link.receive();
         assertNotNull(message, "the connection has ended");
@@ -111,7 +111,7 @@ final class TurnClient {
         return message;
     }
 
-    /** Payload in ChannelData, padded. */
+    /** Wraps the payload in padded ChannelData. */
     static byte[] channelData(int channel, byte[] payload) {
         return ByteBuffer.allocate(4 + ((payload.length + 3) & ~3))
                 .putShort((short) channel)
@@ -120,7 +120,7 @@ final class TurnClient {
                 .array();
     }
 
-    /** The next message, which must be ChannelData of {@code channel}; gives its payload. */
+    /** Returns the payload of the next message, which must be ChannelData on {@code channel}. */
     byte[] payload(int channel) throws IOException {
         ByteBuffer frame = ByteBuffer.wrap(received());
         assertEquals(channel, frame.getShort());

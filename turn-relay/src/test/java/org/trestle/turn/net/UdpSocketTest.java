@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Real sockets on loopback: bytes and addresses arrive as they were sent, in whatever batches the kernel makes. */
+/** Tests with real loopback sockets that payloads and addresses arrive unchanged, however the kernel batches them. */
 @EnabledOnOs(OS.LINUX)
 final class UdpSocketTest {
 
@@ -65,7 +65,7 @@ final class UdpSocketTest {
         }
     }
 
-    /** RFC 8656 section 15: only what a client sends with DONT-FRAGMENT is kept in one piece. */
+    /** RFC 8656 section 15: the DF bit is set only on data that a client sends with DONT-FRAGMENT. */
     @Test
     void dontFragmentIsSetForOneDatagramOnly() throws Exception {
         UdpSocket socket = echo();
@@ -82,7 +82,7 @@ final class UdpSocketTest {
     @Test
     void sendsToTheAddressThatIsMeant() throws Exception {
         UdpSocket socket = echo();
-        // 127.0.0.1 would not do: the kernel takes 0.0.0.0 for it.
+        // 127.0.0.1 would not detect a wrong address, because the kernel treats 0.0.0.0 as 127.0.0.1.
         try (DatagramSocket other = new DatagramSocket(0, InetAddress.getByName("127.0.0.2"))) {
             other.setSoTimeout(SECONDS * 1000);
             TransportAddress to = TransportAddress.of((InetSocketAddress) other.getLocalSocketAddress());
@@ -122,7 +122,7 @@ final class UdpSocketTest {
         UdpSocket receiver = on(() -> UdpSocket.open(loop, any(), OPTIONS, (view, high, low, port) -> {
             byte[] bytes = new byte[view.readableBytes()];
             view.getBytes(view.readerIndex(), bytes);
-            // What is before a datagram may be overwritten without harm to its neighbours.
+            // Overwriting a datagram's headroom must not affect its neighbors.
             view.setInt(view.readerIndex() - 4, -1);
             received.add(bytes);
         }));
@@ -161,7 +161,7 @@ final class UdpSocketTest {
         }
         assumeTrue(on(receiver::coalesces), "this kernel does not put runs together");
         on(() -> {
-            // Each longer than the one before: none of them makes a run with its neighbour.
+            // Each datagram is longer than the previous one, so none of them is coalesced.
             for (int size = 300; size < 370; size++) {
                 sender.send(filled(size, 1), to.high(), to.low(), to.port());
             }
@@ -176,8 +176,8 @@ final class UdpSocketTest {
             if (size != null) {
                 assertTrue(size == 100 || (size >= 300 && size < 370), "datagrams glued together: " + size);
             } else {
-                // What comes in the moment in which coalescing ends may be lost, so the last one is sent until it
-                // comes.
+                // Datagrams may be lost at the moment when coalescing is disabled, so resend the last one until it
+                // arrives.
                 assertTrue(tries++ < SECONDS);
                 on(() -> {
                     sender.send(filled(last, 1), to.high(), to.low(), to.port());

@@ -29,7 +29,7 @@ final class AccountQuotasTest {
         assertEquals(3, quotas.total());
     }
 
-    /** Whoever holds many accounts, or one shared key, has them all behind one address. */
+    /** The address quota limits a client that has many accounts or a shared key. */
     @Test
     void oneMoreThanAllowedOfAnAddressIsRefusedAndTakesNothing() {
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(10, 2, 2, 0, 0));

@@ -13,9 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What a hostile client tries: each special-purpose range, each disguise, this machine itself, through each list. */
+/**
+ * Tests the peers that a hostile client tries: each special-purpose range, each embedded IPv4 form and this host, with
+ * each kind of list.
+ */
 final class HostilePeersTest {
-    /** One address inside each range of IANA's registries, of multicast and of what is reserved. */
+    /** Checks one address in each IANA special-purpose, multicast and reserved range. */
     private static final List<String> SPECIAL = List.of(
             "0.0.0.0",
             "0.1.2.3",
@@ -102,7 +105,9 @@ final class HostilePeersTest {
         }
     }
 
-    /** CVE-2026-27624 and its kin: a denied IPv4 address stays denied in each IPv6 form, with each kind of list. */
+    /**
+     * CVE-2026-27624 and similar bugs: a denied IPv4 address stays denied in each IPv6 form, with each kind of list.
+     */
     @Test
     void noDisguiseOfAnIpv4AddressGetsByAnyList() {
         PeerRules wide = rules(List.of("9.9.9.0/24"), List.of("2000::/3", "64:ff9b::/96", "::/96"), false);
@@ -174,7 +179,7 @@ final class HostilePeersTest {
         assertNotNull(refusal(rules, "198.41.0.1", 5222), "our own XMPP port");
     }
 
-    /** A network of one family says nothing about the other, however wide it is. */
+    /** A network of one address family never matches the other family, however short its prefix is. */
     @Test
     void ipv6NetworksHoldNoIpv4Addresses() {
         PeerRules rules = rules(List.of(), List.of("::/0"), false);

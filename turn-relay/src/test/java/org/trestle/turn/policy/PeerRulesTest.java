@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The rows of attack tables that are about where a relay sends to. */
+/** Tests the entries of the attack table that concern the destinations of a relay. */
 final class PeerRulesTest {
     private static final String OWN = "192.0.2.1";
     private static final int PORT = 5060;
@@ -178,7 +178,7 @@ final class PeerRulesTest {
         refuses(rules, "64:ff9b::a9fe:a9fe");
         refuses(rules, "64:ff9b::808:808");
         refuses(rules, "2002:7f00:1::1");
-        refuses(rules, "2001:0:4136:e378:8000:63bf:f5ff:fffe"); // its client is 10.0.0.1
+        refuses(rules, "2001:0:4136:e378:8000:63bf:f5ff:fffe"); // the embedded client address is 10.0.0.1
     }
 
     @Test
@@ -232,7 +232,7 @@ final class PeerRulesTest {
         assertNotNull(refusal(rules, "10.61.7.93", 40000));
     }
 
-    /** Three nodes on 127.0.0.1, .2 and .3: clients are on this machine themselves. */
+    /** Three nodes run on 127.0.0.1, .2 and .3, so the clients are on this host too. */
     @Test
     void relaysOfAClusterOnOneMachineReachEachOther() {
         List<RelayedPorts> others = List.of(new RelayedPorts(ip("127.0.0.2"), 24000, 29999));
@@ -251,7 +251,10 @@ final class PeerRulesTest {
         assertNotNull(refusal(outside, "127.0.0.2", PeerPolicy.ANY_PORT));
     }
 
-    /** Their services trust the nodes' addresses more than those of strangers; and TURN through TURN can be made a loop. */
+    /**
+     * The services of other nodes trust cluster addresses more than external ones, and TURN through TURN could form a
+     * loop.
+     */
     @Test
     void servicesOfOtherNodesAreNotRelayedWhereverTheyAre() {
         PeerRules rules = rules(List.of(), List.of(), false, "198.41.9.9", "2a00:1450::9");

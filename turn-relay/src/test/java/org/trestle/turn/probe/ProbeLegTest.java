@@ -37,7 +37,7 @@ final class ProbeLegTest {
                 .end());
     }
 
-    /** The buffers of a probe are given back to nobody, so they must be such that need it not. */
+    /** The probe never releases its buffers, so they must not require releasing. */
     @Test
     void whatIsReceivedNeedsNotBeReleased() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);

@@ -23,7 +23,10 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What has been done to other relays, each attack once, named as the advisory or the change that mended it. */
+/**
+ * Reproduces known attacks on other TURN servers. Each test is named after the advisory or the commit that fixed the
+ * problem.
+ */
 final class AttacksTest {
     private static final TransportAddress PEER = SimRelay.address("9.9.9.9", 5000);
 
@@ -62,7 +65,7 @@ final class AttacksTest {
         assertEquals(1, sim.socket(port).sent.size());
     }
 
-    /** Who allocates until the relay has the number of a service's port has not opened that service. */
+    /** Allocating until the relay holds the same port number as a service must not make that service reachable. */
     @Test
     void ssrf_aRelayedPortOpensNeitherItsNumberInTcpNorInTheOtherFamily() {
         Client udp = guarded(sim.ports).client();
@@ -84,7 +87,7 @@ final class AttacksTest {
         assertTrue(sim.sockets.connecting.isEmpty());
     }
 
-    /** A port that was relayed may be a service's afterwards, while a channel to it would last for minutes. */
+    /** A service may take over a released relay port while a channel to it remains valid for minutes. */
     @Test
     void ssrf_aChannelToARelayedPortIsOverWhenThePortIs() {
         Client peer = guarded(sim.ports).client();
@@ -176,7 +179,7 @@ final class AttacksTest {
         }
     }
 
-    /** A request about ::ffff:a.b.c.d in an attribute of the IPv6 kind. */
+    /** Sends a request with ::ffff:a.b.c.d in an IPv6 address attribute. */
     private static Reply mapped(Client client, StunMethod method, String ip) {
         TransportAddress peer = SimRelay.address(ip, 80);
         return client.ask(method, w -> {
@@ -329,7 +332,9 @@ final class AttacksTest {
         assertEquals(8, sim.client().challenged().nonce.length);
     }
 
-    /** Many unknown attributes, a false signature, and so on: nothing that is not proved makes a long answer. */
+    /**
+     * No unauthenticated request, such as one with many unknown attributes or a wrong signature, gets a long response.
+     */
     @Test
     void reflection_noKindOfRefusalAmplifies() {
         ByteBuf unknown = sim.allocator.heapBuffer();
@@ -374,7 +379,7 @@ final class AttacksTest {
         assertTrue(sim.client(Transport.UDP, "198.51.100.1").challenged().nonce.length > 0);
     }
 
-    /** Forged first requests: not one leg, port, map entry or buffer is kept for them. */
+    /** Spoofed initial requests leave no leg, port, map entry or buffer behind. */
     @Test
     void nonceFlood_nothingIsKeptBeforeAuthentication() {
         byte[] request;

@@ -22,7 +22,7 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The long-term credential mechanism, RFC 8489 section 9.2, and what the operator learns of refusals. */
+/** Tests the long-term credential mechanism (RFC 8489 section 9.2) and how refusals are reported to the operator. */
 final class AuthenticationTest {
     private static final byte[] OFFER = {0, 2, 0, 0, 0, 1, 0, 0};
     private static final byte[] SHA_256 = {0, 2, 0, 0};
@@ -78,7 +78,10 @@ final class AuthenticationTest {
                         .error());
     }
 
-    /** RFC 8489 section 10: over TLS, and signed with SHA-256, the name of the other relay's certificate is told. */
+    /**
+     * RFC 8489 section 10: a request over TLS that is signed with SHA-256 gets the name in the alternate relay's
+     * certificate.
+     */
     @Test
     void whoIsSentElsewhereOverTlsLearnsWhoseCertificateIsThere() {
         sim.alternates = new Alternates() {
@@ -118,7 +121,7 @@ final class AuthenticationTest {
         assertFalse(md5.has(AttributeType.ALTERNATE_DOMAIN));
     }
 
-    /** Somebody between client and server who strikes SHA-256 from the offer is noticed. */
+    /** A downgrade attack that removes SHA-256 from the offered algorithms is detected. */
     @Test
     void aChangedOfferOfAlgorithmsIsRefused() {
         byte[] onlyMd5 = {0, 1, 0, 0};
@@ -132,7 +135,7 @@ final class AuthenticationTest {
         sim.assertEmpty();
     }
 
-    /** The security bits are part of what the nonce's hash covers. */
+    /** The nonce's hash covers the security feature bits. */
     @Test
     void aNonceWithChangedSecurityBitsIsStale() {
         Client client = longNonce(sim.client());
@@ -142,7 +145,7 @@ final class AuthenticationTest {
         assertEquals(438, client.allocate().error());
     }
 
-    /** RFC 8489 section 14.6: all 32 bytes, unless a usage says that fewer will do. RFC 8656 does not say so. */
+    /** RFC 8489 section 14.6 requires all 32 bytes unless a usage allows truncation, which RFC 8656 does not. */
     @Test
     void shortenedSha256IntegrityIsRefused() {
         assertEquals(0, truncated(32));
@@ -292,7 +295,7 @@ final class AuthenticationTest {
         }
     }
 
-    /** The bytes of the refusal, but for what differs between any two requests: transaction id and nonce. */
+    /** Returns the bytes of the refusal with the transaction ID and the nonce zeroed, because those always differ. */
     private byte[] refused(String name, String password) {
         String known = name.replace("!", "");
         RelayCredentials.Answer answer = sim.credentials.users.get(known);
@@ -368,7 +371,7 @@ final class AuthenticationTest {
         return LongTermKey.of(PasswordAlgorithm.SHA_256, "alice", FakeCredentials.REALM, "wonderland");
     }
 
-    /** Takes a nonce with cookie: the request is long enough for the answer. */
+    /** Obtains a nonce with a cookie by sending a request that is long enough for such a response. */
     private static Client longNonce(Client client) {
         Reply reply = client.bare(StunMethod.ALLOCATE, w -> w.text(AttributeType.SOFTWARE, "a client of some kind"));
         client.nonce = reply.message().value(AttributeType.NONCE);

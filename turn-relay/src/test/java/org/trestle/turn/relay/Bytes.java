@@ -2,7 +2,7 @@ package org.trestle.turn.relay;
 
 import io.netty.buffer.ByteBuf;
 
-/** Between buffers and arrays. */
+/** Converts buffers to arrays. */
 final class Bytes {
 
     /** The readable bytes of {@code buffer}, which is released. */

@@ -10,7 +10,7 @@ import io.netty.buffer.ByteBufUtil;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Binding requests of clients older than the magic cookie (RFC 3489), which many telephones are: RFC 8489 section 11. */
+/** Tests Binding requests without the magic cookie (RFC 3489), which many phones send (RFC 8489 section 11). */
 final class ClassicStunTest {
     private static final String ID = "0102030405060708090a0b0c0d0e0f10";
 
@@ -29,7 +29,7 @@ final class ClassicStunTest {
         assertArrayEquals(ByteBufUtil.decodeHexDump(expected), answer, ByteBufUtil.hexDump(answer));
     }
 
-    /** The whole transaction id comes back, and the address is not masked. */
+    /** The response echoes the whole transaction ID and has an address without XOR encoding. */
     @Test
     void theAnswerHasAMappedAddress() {
         assertHex(
@@ -46,7 +46,7 @@ final class ClassicStunTest {
         assertHex(plain, answer("203.0.113.7", "00010008" + ID + "0003000400000000"));
     }
 
-    /** The answer cannot come from another address: section 11 has the server say that it does not know the wish. */
+    /** The server cannot respond from another address, so section 11 requires it to report the attribute as unknown. */
     @Test
     void aRequestForAnotherAddressIsRefused() {
         String refused = "01110010" + ID + "00090004" + "00000414" + "000a0002" + "00030000";

@@ -15,7 +15,7 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A TURN client on one leg that keeps to the rules, unless a test tells it not to. */
+/** A TURN client on one leg. It follows the protocol unless a test makes it deviate. */
 final class Client {
     static final int UDP_PEERS = 17 << 24;
     static final int TCP_PEERS = 6 << 24;
@@ -49,7 +49,7 @@ final class Client {
         return LongTermKey.of(PasswordAlgorithm.MD5, username, FakeCredentials.REALM, password);
     }
 
-    /** A request without credentials; null if there was no answer. */
+    /** Sends a request without credentials. Returns null if there is no response. */
     @Nullable
     Reply bare(StunMethod method, Consumer<StunWriter> attributes) {
         ByteBuf out = begin(method, nextTransaction++);
@@ -58,7 +58,7 @@ final class Client {
         return exchange(out);
     }
 
-    /** Takes a nonce, as the first request of every client does. */
+    /** Obtains a nonce, as the first request of every client does. */
     Client challenged() {
         Reply reply = bare(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, UDP_PEERS));
         Assertions.assertNotNull(reply);
@@ -66,7 +66,7 @@ final class Client {
         return this;
     }
 
-    /** The same by another relay than the first. */
+    /** Obtains a nonce from the given relay instead of the default one. */
     Client challengedBy(Relay relay) {
         ByteBuf out = begin(StunMethod.ALLOCATE, nextTransaction++);
         writer.number(AttributeType.REQUESTED_TRANSPORT, UDP_PEERS).end();
@@ -75,7 +75,7 @@ final class Client {
         return this;
     }
 
-    /** Like {@link #ask}, by another relay than the first. */
+    /** Like {@link #ask}, but sends to the given relay instead of the default one. */
     Reply askOf(Relay relay, StunMethod method, Consumer<StunWriter> attributes) {
         relay.fromClient(leg, sim.buffer(signed(method, nextTransaction++, attributes)));
         return new Reply(received());
@@ -93,7 +93,7 @@ final class Client {
         return Bytes.take(out);
     }
 
-    /** A signed request and its answer. */
+    /** Sends a signed request and returns the response. */
     Reply ask(StunMethod method, Consumer<StunWriter> attributes) {
         if (nonce.length == 0) {
             challenged();
@@ -128,7 +128,7 @@ final class Client {
                         .xorAddress(AttributeType.XOR_PEER_ADDRESS, peer));
     }
 
-    /** A Send indication. */
+    /** Sends a Send indication. */
     void send(TransportAddress peer, String data) {
         ByteBuf out = sim.allocator.heapBuffer();
         writer.begin(out, StunMethod.SEND.type(StunClass.INDICATION), 7, nextTransaction++)
@@ -145,7 +145,7 @@ final class Client {
         sim.relay().fromClient(leg, out);
     }
 
-    /** Gives bytes to the relay; null if nothing came back. */
+    /** Passes bytes to the relay. Returns null if there is no response. */
     @Nullable
     Reply exchange(ByteBuf bytes) {
         leg.received.clear();
@@ -154,7 +154,7 @@ final class Client {
         return answer == null ? null : new Reply(answer);
     }
 
-    /** The next message that came without being asked for. */
+    /** Returns the next unsolicited message. */
     byte[] received() {
         byte[] next = leg.received.poll();
         Assertions.assertNotNull(next, "nothing came");

@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
-/** Users in a map. */
+/** Credentials backed by a map of users. */
 final class FakeCredentials implements RelayCredentials {
     static final String REALM = "trestle.test";
 
     final Map<String, Answer> users = new HashMap<>();
     boolean hashes;
 
-    /** Asked about those who are not among {@link #users}. */
+    /** The fallback for names that are not in {@link #users}. */
     @Nullable
     RelayCredentials others;
 

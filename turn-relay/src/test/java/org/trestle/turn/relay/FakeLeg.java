@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** A client's way in whose answers stay in a queue. */
+/** A leg that queues the messages sent to its client. */
 final class FakeLeg extends ClientLeg {
     final Queue<byte[]> received = new ArrayDeque<>();
     boolean isKept;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Sockets of no kernel: what is sent stays in a queue, and a test says what arrives. */
+/** In-memory sockets. Sent data is queued, and the test injects received data. */
 final class FakeSockets implements RelaySockets {
     final Map<Integer, Socket> open = new HashMap<>();
     final Map<Integer, Listener> listening = new HashMap<>();
@@ -23,10 +23,10 @@ final class FakeSockets implements RelaySockets {
     boolean ipv6 = true;
     boolean dontFragment = true;
 
-    /** What left through a socket. */
+    /** A datagram that was sent through a socket. */
     record Sent(byte[] payload, InetSocketAddress peer, boolean dontFragment) {}
 
-    /** A connect that nobody has answered yet. */
+    /** A pending connection attempt. */
     record Connecting(RelayListener from, TransportAddress peer, Connected outcome) {}
 
     final class Socket extends RelaySocket {

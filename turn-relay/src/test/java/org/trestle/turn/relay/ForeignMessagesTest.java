@@ -13,7 +13,7 @@ import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 
-/** Messages of methods and classes that no server gets: RFC 8489 section 6.3 has them discarded without an answer. */
+/** Tests that methods and classes that a server does not handle are silently discarded (RFC 8489 section 6.3). */
 final class ForeignMessagesTest {
     private final SimRelay sim = new SimRelay();
 

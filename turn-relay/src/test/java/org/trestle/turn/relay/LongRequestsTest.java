@@ -15,7 +15,7 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Requests with many attributes get a real answer, whatever it is; RFC 8489 section 6.3, RFC 8656 section 10.2. */
+/** Tests that requests with many attributes always get a response (RFC 8489 section 6.3, RFC 8656 section 10.2). */
 final class LongRequestsTest {
     private static final int UNKNOWN = 0x7000;
 
@@ -84,7 +84,10 @@ final class LongRequestsTest {
         sim.assertNoBuffers();
     }
 
-    /** 20 bytes of header, 8 of ERROR-CODE, 5 to 8 of REALM and as many of NONCE are 44: more than twice 20. */
+    /**
+     * The smallest challenge has 44 bytes (a 20-byte header, 8 for ERROR-CODE, and 8 each for REALM and NONCE), which
+     * is more than twice 20.
+     */
     @Test
     void aBareAllocateOfTwentyBytesCannotBeAnsweredWithinTwiceItsSize() {
         assertNull(sim.client().bare(StunMethod.ALLOCATE, w -> {}));

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What an allocation costs beside its socket: at most 6 kB, with a permission and a channel. */
+/** Tests that an allocation with a permission and a channel uses at most 6 kB, excluding its socket. */
 final class MemoryTest {
     private static final int ALLOCATIONS = 5_000;
     private static final long MOST = 6_000;
@@ -39,7 +39,9 @@ final class MemoryTest {
         }
     }
 
-    /** What is in use when another collection finds nothing more: others have left softly held things behind. */
+    /**
+     * Returns the heap usage once further collections free nothing. Other tests leave softly reachable objects behind.
+     */
     private static long settled() {
         long least = Long.MAX_VALUE;
         for (int i = 0; i < 20; i++) {

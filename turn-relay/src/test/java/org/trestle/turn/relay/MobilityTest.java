@@ -16,7 +16,7 @@ import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A client that moves to another five-tuple, RFC 8016, and what belongs to the relay of another loop. */
+/** Tests clients that move to another five-tuple (RFC 8016), and requests that belong to another event loop. */
 final class MobilityTest {
     private static final TransportAddress PEER = SimRelay.address("9.9.9.9", 80);
 
@@ -93,7 +93,7 @@ final class MobilityTest {
         assertEquals(400, resume(sim.client(), new byte[3]).error());
     }
 
-    /** RFC 8656 section 19: there is no allocation any more, so the client has to make another one. */
+    /** RFC 8656 section 19: the allocation no longer exists, so the client must create a new one. */
     @Test
     void theTicketOfAnAllocationThatHasEndedIsAMismatch() {
         Client client = sim.client();
@@ -105,14 +105,14 @@ final class MobilityTest {
         assertEquals(437, resume(sim.client(), late).error());
     }
 
-    /** The client of coturn keeps at most 32 bytes of a ticket, as text that a zero ends. */
+    /** The coturn client stores at most 32 bytes of a ticket, as zero-terminated text. */
     @Test
     void aTicketIsTextOf32Characters() {
         String ticket = new String(ticket(mobile(sim.client())), US_ASCII);
         assertTrue(ticket.matches("[A-Za-z0-9_-]{32}"), ticket);
     }
 
-    /** What is refused changes nothing: the ticket is still good, and the old place still has the allocation. */
+    /** A refused move changes nothing: the ticket remains valid, and the old five-tuple keeps the allocation. */
     @Test
     void aRefusedMoveMovesNothing() {
         Client home = sim.client();
@@ -141,7 +141,9 @@ final class MobilityTest {
         assertEquals(405, resume(sim.client(), new byte[25]).error());
     }
 
-    /** A broken connection may be resumed; until then the quota stays taken, so nobody gains by breaking it. */
+    /**
+     * A broken connection may be resumed. Its quota stays in use until then, so breaking it does not bypass the quota.
+     */
     @Test
     void aBrokenConnectionKeepsItsAllocationAndItsQuota() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1, 0, 0));
@@ -156,7 +158,10 @@ final class MobilityTest {
         sim.assertEmpty();
     }
 
-    /** The kernel gives the second five-tuple to another loop: the request finds the relay that has the allocation. */
+    /**
+     * If the kernel assigns the second five-tuple to another event loop, the request is forwarded to the relay that has
+     * the allocation.
+     */
     @Test
     void ticketsTokensAndIdsFindTheLoopThatGaveThemOut() {
         NonceSecret secret = new NonceSecret(new SecureRandom(), sim.clock.nanos());

@@ -183,8 +183,11 @@ final class PeersTest {
         assertEquals(1, sim.dropped(DropReason.UNBOUND_CHANNEL));
     }
 
-    /** A channel lasts ten minutes, the permission that came with it five; renewing the permission is enough. */
-    /** A permission is for an address and looks at no port (RFC 8656 section 10.2); nobody can be sent to at port 0. */
+    /** A channel lasts ten minutes and its permission five. Refreshing the permission is sufficient. */
+    /**
+     * A permission applies to an address and ignores the port (RFC 8656 section 10.2), but port 0 is not a valid
+     * destination.
+     */
     @Test
     void port0IsNoPeerOfAChannelNorOfData() {
         assertTrue(client.permit(PEER.withPort(0)).isSuccess());
@@ -246,7 +249,7 @@ final class PeersTest {
         assertTrue(unfragmented(client, port, PEER));
     }
 
-    /** RFC 8656 section 13: where IPv6 is on one of the sides, the attribute is ignored, and the payload goes on. */
+    /** RFC 8656 section 13: if either side uses IPv6, the attribute is ignored and the payload is forwarded. */
     @Test
     void dontFragmentMeansNothingWithIpv6() {
         TransportAddress peer6 = SimRelay.address("2620:fe::9", 7000);

@@ -12,7 +12,7 @@ import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Quotas by count and by bandwidth: per user, per allocation, and for all. */
+/** Tests the allocation and bandwidth quotas per user, per allocation and in total. */
 final class QuotasTest {
     private static final TransportAddress PEER = SimRelay.address("9.9.9.9", 5000);
 
@@ -68,7 +68,10 @@ final class QuotasTest {
         assertEquals(2, sim.quotas.byAccount().get("alice"));
     }
 
-    /** Allocate with a reservation, delete, again: without a limit the reserved ports would pile up. */
+    /**
+     * Without a limit, repeatedly allocating with a reservation and deleting the allocation would accumulate reserved
+     * ports.
+     */
     @Test
     void reservedPortsCountUntilTheyAreUsedOrOver() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(100, 3, 0, 0));
@@ -166,7 +169,7 @@ final class QuotasTest {
         assertEquals(5, sim.dropped(DropReason.TOTAL_BANDWIDTH));
     }
 
-    /** What is sent takes nothing from what is received, whoever the limit is for. */
+    /** The two directions have independent budgets at every level of the limits. */
     @Test
     void eachDirectionHasTheWholeBandwidth() {
         for (int who = 0; who < 3; who++) {
@@ -189,7 +192,10 @@ final class QuotasTest {
         }
     }
 
-    /** Two allocations, a kilobyte through each in turns of 100 bytes; how many packets got through. */
+    /**
+     * Sends a kilobyte through each of two allocations, alternating in 100-byte packets, and returns the number of
+     * packets delivered.
+     */
     private int delivered(String user, String password, String other, String otherPassword) {
         sim.credentials.with("carol", "sings");
         Client one = sim.client().as(user, password);

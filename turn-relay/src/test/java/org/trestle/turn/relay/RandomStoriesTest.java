@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** {@link RelayScript} with random stories, the same ones in each run. */
+/** Runs {@link RelayScript} with seeded random scenarios. */
 final class RandomStoriesTest {
 
     @Test

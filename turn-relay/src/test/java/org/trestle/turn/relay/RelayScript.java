@@ -10,8 +10,9 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Any bytes as a story: what four clients and some peers do to a relay, half of it nonsense. Whatever the bytes are, no
- * exception escapes, no unproved sender gets a larger answer than twice its request, and in the end nothing is left.
+ * Interprets arbitrary bytes as a scenario of actions, half of them invalid, by four clients and several peers. For any
+ * input, no exception may escape, no unauthenticated sender may get a response larger than twice its request, and no
+ * state may remain at the end.
  */
 final class RelayScript {
     private static final int[] TYPES = {

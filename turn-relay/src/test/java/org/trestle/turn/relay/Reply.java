@@ -11,7 +11,7 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** What came back, with its questions. */
+/** A response from the relay, with accessors for assertions. */
 record Reply(byte[] bytes) {
 
     StunMessage message() {
@@ -24,7 +24,7 @@ record Reply(byte[] bytes) {
         return message().messageClass() == StunClass.SUCCESS;
     }
 
-    /** The error code, or 0 for a success. */
+    /** Returns the error code, or 0 for a success response. */
     int error() {
         StunMessage message = message();
         if (message.messageClass() != StunClass.ERROR) {

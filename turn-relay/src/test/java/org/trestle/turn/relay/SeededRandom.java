@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
 
-/** The same "secrets" in each run, for tests alone. */
+/** A deterministic random source, only for tests. */
 final class SeededRandom extends SecureRandom {
     private static final long serialVersionUID = 1;
 

@@ -1,6 +1,6 @@
 package org.trestle.turn.relay;
 
-/** Time that passes only when a test says so. Starts just before the monotonic clock overflows. */
+/** A clock that advances only when a test advances it. It starts just before the monotonic clock overflows. */
 final class SimClock implements RelayClock {
     private long nanos = Long.MAX_VALUE - 5_000_000_000L;
     private long millis = 1_800_000_000_000L;

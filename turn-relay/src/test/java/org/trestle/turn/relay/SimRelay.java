@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Assertions;
 import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A relay without kernel, network or time of its own, and what tests need around it. */
+/** A relay with simulated sockets and time, and the helpers that tests need. */
 final class SimRelay {
     static final TransportAddress SERVER = address("192.0.2.1", 3478);
     static final TransportAddress PUBLIC4 = address("198.41.0.1", 0);
@@ -62,7 +62,7 @@ final class SimRelay {
         return made;
     }
 
-    /** One more relay of the same process. */
+    /** Creates another relay of the same process. */
     Relay another(int index, NonceSecret secret) {
         Relay.Parts parts = new Relay.Parts(
                 settings,
@@ -94,7 +94,7 @@ final class SimRelay {
         return new Client(this, leg);
     }
 
-    /** Whether nothing is left of any client. */
+    /** Asserts that no client state remains. */
     void assertEmpty() {
         Assertions.assertEquals(0, ports.inUse(), "ports in use");
         Assertions.assertEquals(0, sockets.open.size() + sockets.listening.size(), "sockets open");
@@ -127,7 +127,7 @@ final class SimRelay {
         return socket;
     }
 
-    /** A datagram of {@code peer} arrives at the relayed port. */
+    /** Delivers a datagram from {@code peer} to the relayed port. */
     void fromPeer(int port, TransportAddress peer, byte[] payload) {
         ByteBuf bytes = allocator.heapBuffer(256 + payload.length);
         bytes.setIndex(Relay.HEADROOM, Relay.HEADROOM).writeBytes(payload);

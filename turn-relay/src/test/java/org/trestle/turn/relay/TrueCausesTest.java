@@ -22,7 +22,7 @@ import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What the log says of each refusal when real credentials are asked: what the request proves, and nothing else. */
+/** Tests with real credentials that the logged cause of each refusal states only what the request proves. */
 final class TrueCausesTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final TransportAddress PEER = SimRelay.address("9.9.9.9", 5000);
@@ -87,7 +87,7 @@ final class TrueCausesTest {
         refused(good, "REVOKED its user was revoked");
     }
 
-    /** At the next refresh at the latest: the allocation is gone when the client is told so, or when its lifetime is over. */
+    /** The allocation ends at its next refresh, when the client is refused, or otherwise when its lifetime expires. */
     @Test
     void whatIsTakenBackEndsTheCallAtItsNextRefresh() {
         Map<String, Revocation> revoked = Map.of("erin", new Revocation(2, 7));
@@ -114,7 +114,7 @@ final class TrueCausesTest {
         }
     }
 
-    /** A call may be longer than its credentials: they begin nothing new, and renew what there is. */
+    /** A call may outlast its credentials. They cannot create allocations but can refresh existing ones. */
     @Test
     void whatHasExpiredGoesOnAndBeginsNothing() {
         Issued good = madeWith(seven);

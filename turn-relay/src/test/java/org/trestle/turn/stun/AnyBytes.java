@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** Everything that the codec can be asked about bytes that may be no message. */
+/** Calls every codec method on arbitrary bytes, which need not be a message. */
 final class AnyBytes {
     private static final byte[] KEY = new byte[16];
 

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBufUtil;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The codec with damaged messages, the same ones in each run. */
+/** Tests the codec with messages that are corrupted by a seeded random source. */
 final class MutationTest {
     private static final byte[] SAMPLE = ByteBufUtil.decodeHexDump("000100902112a44278ad3433c6ad72c029da412e"
             + "001e00204a3cf38fef6992bda952c6780417da0f24819415569e60b205c46e41407f1704"

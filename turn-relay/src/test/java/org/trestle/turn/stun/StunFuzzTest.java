@@ -2,7 +2,7 @@ package org.trestle.turn.stun;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 
-/** Any bytes given to the codec: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. */
+/** Fuzzes the codec with the corpus or, with {@code JAZZER_FUZZ=1}, with newly generated inputs. */
 final class StunFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

@@ -73,7 +73,7 @@ final class VectorsTest {
     @Test
     void sampleRequestWithLongTermCredentials() {
         StunMessage message = read(LONG_TERM);
-        // "The<U+00AD>M<U+00AA>tr<U+2168>" becomes this by SASLprep.
+        // This password is the result of applying SASLprep to "The<U+00AD>M<U+00AA>tr<U+2168>".
         byte[] key = LongTermKey.of(PasswordAlgorithm.MD5, KATAKANA, "example.org", "TheMatrIX");
         assertEquals(KATAKANA, message.text(AttributeType.USERNAME));
         assertEquals(Integrity.Check.RIGHT, integrity.check(message, key));
@@ -100,7 +100,8 @@ final class VectorsTest {
                 .integrity(integrity, SHORT_TERM)
                 .fingerprint()
                 .end();
-        // The RFC pads SOFTWARE with a space; padding may be anything, ours is zero, and the checks cover it.
+        // The RFC pads SOFTWARE with a space, and this writer with zero. Any padding is valid, and the checksums cover
+        // it.
         StunMessage again = new StunMessage();
         assertTrue(again.read(out));
         assertEquals(ByteBufUtil.hexDump(message.bytes(), 0, 31), ByteBufUtil.hexDump(out, 0, 31));

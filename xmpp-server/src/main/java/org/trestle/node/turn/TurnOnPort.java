@@ -12,16 +12,16 @@ import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.net.TurnTls;
 
 /**
- * Clients of the relay on a shared port.
+ * Serves TURN clients on a shared port.
  *
- * @param tls as on the relay's own ports
- * @param certified whether the relay's certificate alone is right for a server name and an address
+ * @param tls the same TLS context as on the relay's own ports
+ * @param certified whether only the relay's certificate matches a server name and an address
  * @param taker {@link TurnService#adopt}
  */
 public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> certified, Taker taker)
         implements PortService {
 
-    /** Takes a connection to a loop of the relay; gives null when it does not run. */
+    /** Moves a connection to an event loop of the relay. Returns null if the relay is not running. */
     @FunctionalInterface
     public interface Taker {
         @Nullable
@@ -48,7 +48,7 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
         return certified.test(serverName, address);
     }
 
-    /** With STUN and its cookie (RFC 8489 5), which every TURN client does. */
+    /** Detects the STUN magic cookie (RFC 8489 section 5), with which every TURN client begins. */
     @Override
     public @Nullable Boolean begins(ByteBuf bytes) {
         return RelayServer.beginsLikeTurn(bytes);

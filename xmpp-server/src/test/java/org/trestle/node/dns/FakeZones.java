@@ -26,7 +26,7 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.TSIG;
 import org.xbill.DNS.Type;
 
-/** Resolvers at addresses that nobody has, which answer from memory; nothing is sent. */
+/** In-memory resolvers at unused addresses. No packets are sent. */
 public final class FakeZones {
     private static final String[] RIGHT = {
         "_xmpp-client._tcp.example.com. 300 IN SRV 0 1 5222 xmpp1.example.com.",
@@ -44,7 +44,7 @@ public final class FakeZones {
     private final List<InetSocketAddress> machine = new ArrayList<>();
     private final Map<InetSocketAddress, Integer> failures = new LinkedHashMap<>();
 
-    /** The zone that is right, with some texts replaced; a line that comes to nothing is not there. */
+    /** Returns the correct zone with the given replacements applied. Lines that become empty are omitted. */
     public static String[] right(String... replacements) {
         List<String> lines = new ArrayList<>();
         for (String line : RIGHT) {
@@ -59,7 +59,7 @@ public final class FakeZones {
         return lines.toArray(String[]::new);
     }
 
-    /** A resolver of the machine that knows these records. */
+    /** Adds a system resolver that has these records. */
     public FakeZones server(String address, String... lines) {
         if (!machine.contains(at(address))) {
             machine.add(at(address));
@@ -67,13 +67,13 @@ public final class FakeZones {
         return other(address, lines);
     }
 
-    /** One of the machine's that is not there. */
+    /** Adds a system resolver that does not answer. */
     public FakeZones silent(String address) {
         machine.add(at(address));
         return this;
     }
 
-    /** One that the machine does not ask. */
+    /** Adds a resolver that is not one of the system's resolvers. */
     public FakeZones other(String address, String... lines) {
         List<Record> records = new ArrayList<>();
         for (String line : lines) {
@@ -83,7 +83,10 @@ public final class FakeZones {
         return this;
     }
 
-    /** What an article about the older product shows: one call bridge is sent to the port of clients, for a day. */
+    /**
+     * Returns the zone from an article about Cisco Meeting Server, in which one call bridge record has the client port
+     * and the TTL is a day.
+     */
     public static FakeZones ofTheOlderArticle() {
         return new FakeZones()
                 .server(
@@ -98,7 +101,7 @@ public final class FakeZones {
                 .other("10.61.7.54", RIGHT);
     }
 
-    /** The commands of a node that asks these resolvers, and answers others. */
+    /** Returns the command dependencies of a node that uses these resolvers and answers other nodes' checks. */
     public DnsCommands.Parts node(Cluster cluster, SharedSettings settings, NodeChanges changes) {
         Resolver resolver = resolver(() -> changes.now().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0);
@@ -107,7 +110,7 @@ public final class FakeZones {
         return new DnsCommands.Parts(changes, resolver, sites, check, () -> false);
     }
 
-    /** It cannot answer the next few questions. */
+    /** Makes a resolver fail the next few queries. */
     public FakeZones failing(String address, int times) {
         failures.put(at(address), times);
         return this;

@@ -14,7 +14,7 @@ import org.trestle.node.dns.Publication.Node;
 import org.trestle.node.dns.Publication.Site;
 import org.trestle.node.settings.DnsState;
 
-/** Each mistake that people make with records is named, and only that one. */
+/** Tests that each common mistake in DNS records produces exactly its own finding. */
 final class LintTest {
     private static final Site SITE = new Site(
             List.of("example.com"),

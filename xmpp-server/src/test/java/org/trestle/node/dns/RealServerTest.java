@@ -26,7 +26,7 @@ import org.trestle.node.dns.Publication.Site;
 import org.trestle.node.settings.DnsState;
 import org.xbill.DNS.Type;
 
-/** What an authoritative server answers, NSD of NLnet Labs, is understood; it listens on a loopback address only. */
+/** Tests against a real authoritative server, NSD from NLnet Labs, which listens only on a loopback address. */
 @Timeout(120)
 final class RealServerTest {
     private static final Site SITE =
@@ -90,7 +90,7 @@ final class RealServerTest {
 
     private void awaitAnswer() throws IOException {
         for (int i = 0; i < TRIES && server.isAlive(); i++) {
-            // Each question waits for a while by itself when nobody answers.
+            // No sleep is needed, because each unanswered query waits for its timeout.
             if (resolver.ask(address, Reply.name("ns.example.com"), Type.A)
                     .toCompletableFuture()
                     .join()

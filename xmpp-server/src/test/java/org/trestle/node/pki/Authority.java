@@ -28,7 +28,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Makes certificates of every kind, as authorities and operators do. */
+/** A test CA that creates all kinds of certificates, as real CAs and operators do. */
 public record Authority(String name, KeyPair key, X509Certificate certificate) {
     private static final BouncyCastleProvider PROVIDER = new BouncyCastleProvider();
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -45,7 +45,7 @@ public record Authority(String name, KeyPair key, X509Certificate certificate) {
         }
     }
 
-    /** What a certificate says. */
+    /** The specification of a certificate to issue. */
     public static final class Wish {
         private final String subject;
         private final List<GeneralName> names = new ArrayList<>();
@@ -131,7 +131,7 @@ public record Authority(String name, KeyPair key, X509Certificate certificate) {
         return new Issued(wish.key, build(wish, "CN=" + name, key));
     }
 
-    /** Signs what was requested. */
+    /** Issues a certificate for a signing request. */
     public X509CertificateHolder sign(
             PKCS10CertificationRequest request, List<String> hosts, Duration life, BigInteger serial) throws Exception {
         return new X509v3CertificateBuilder(

@@ -5,7 +5,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
-/** Two sides of TLS that shake hands without a network. */
+/** Performs a TLS handshake between two engines in memory. */
 public final class Engines {
     private Engines() {}
 

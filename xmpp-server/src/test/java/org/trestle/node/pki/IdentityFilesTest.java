@@ -23,7 +23,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.node.pki.Authority.Issued;
 import org.trestle.node.pki.Authority.Wish;
 
-/** What is sent, and what clients would say to it. */
+/** Tests which chain is sent and whether clients would accept it. */
 final class IdentityFilesTest {
     private static final Instant NOW = Instant.now();
 

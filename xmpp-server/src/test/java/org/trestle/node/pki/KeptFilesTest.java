@@ -10,7 +10,7 @@ import org.trestle.node.shell.Terminal;
 
 final class KeptFilesTest {
 
-    /** What it would not pass on, no command on the console could do. */
+    /** A terminal method that is not delegated would be unavailable to console commands. */
     @Test
     void passesOnAllThatATerminalCan() {
         List<String> own = Arrays.stream(KeptFiles.class.getDeclaredMethods())

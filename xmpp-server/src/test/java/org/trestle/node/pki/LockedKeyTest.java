@@ -16,7 +16,7 @@ import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
 import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.junit.jupiter.api.Test;
 
-/** With keys that OpenSSL has locked. */
+/** Tests with keys that OpenSSL encrypted. */
 final class LockedKeyTest {
     private static final char[] PASSWORD = "open sesame".toCharArray();
 

@@ -25,7 +25,7 @@ import org.bouncycastle.util.io.pem.PemWriter;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.ServerIdentity;
 
-/** The same keys and certificates, in files as people have them. */
+/** Tests the same keys and certificates in the file formats that operators have. */
 final class PkiFileTest {
     private final Authority root = root();
     private final Authority.Issued issued = issued();
@@ -170,7 +170,7 @@ final class PkiFileTest {
         assertTrue(String.valueOf(refused.getMessage()).startsWith(words), refused.getMessage());
     }
 
-    /** Whatever happens to a file on its way, it is read or refused in words. */
+    /** A corrupted file is either parsed or refused with a message. */
     @Test
     void damagedFilesAreRefusedInWords() throws Exception {
         Random random = new Random(20);

@@ -160,7 +160,7 @@ final class ClusterRelaysTest {
                 relays.services().subList(0, 4));
     }
 
-    /** No browser takes a certificate for an address; what has none is asked at the address. */
+    /** Browsers do not accept a certificate for an IP address. Transports without a certificate use the address. */
     @Test
     void clientsOverTlsAreToldTheNameOfEachRelay() {
         done(tables.announce(new RelayAddress(
@@ -350,7 +350,7 @@ final class ClusterRelaysTest {
         looking.close();
     }
 
-    /** Whoever asks for a relay right after the first start gets a login for it, too. */
+    /** A client that asks for a relay right after the first start also gets credentials. */
     @Test
     void aFirstNodeHasAKeyAtOnce() {
         SimTimers time = new SimTimers();
@@ -371,7 +371,7 @@ final class ClusterRelaysTest {
         return relays.services().stream().map(Service::host).collect(Collectors.toSet());
     }
 
-    /** Time stands still, and what is to be done later is never done. */
+    /** Timers whose clock never advances and whose tasks never run. */
     private static final class Still implements Timers {
         @Override
         public long nanos() {

@@ -6,7 +6,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** Passes datagrams on between one client and a relay, except Data indications to the client. */
+/** A UDP proxy between one client and a relay that drops Data indications to the client. */
 final class DeafWay implements AutoCloseable {
     private static final int DATA_INDICATION = 0x0017;
 

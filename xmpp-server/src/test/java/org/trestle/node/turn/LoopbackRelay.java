@@ -57,7 +57,7 @@ public final class LoopbackRelay implements AutoCloseable {
         return relay.plan().port();
     }
 
-    /** One that is free for UDP and TCP. */
+    /** Returns a port that is free for both UDP and TCP. */
     static int freePort() throws Exception {
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         while (true) {

@@ -39,12 +39,14 @@ import org.trestle.turn.relay.Alternates;
 import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayCounters.Count;
 
-/** A relay as a node runs it, and the probe's verdicts about it. */
+/** Tests a relay as a node runs it, and the results of probing it. */
 @EnabledOnOs(OS.LINUX)
 final class NodeRelayTest {
     private static final long SECONDS = 30;
 
-    /** A slow machine is not a lost packet: requests are given five seconds before the first repetition. */
+    /**
+     * Requests wait five seconds before the first retransmission, so that a slow host is not mistaken for packet loss.
+     */
     private static final int PATIENCE = 20;
 
     private static final ProbeLogin LOGIN = new ProbeLogin("bench", "secret");
@@ -148,7 +150,7 @@ final class NodeRelayTest {
         return RelayAddresses.plan(plan.config(), state, "0.0.0.0", "127.0.0.1", words -> plan.listen());
     }
 
-    /** What an operator types can be other words for where the relay is already. */
+    /** An operator may specify the relay's current addresses in a different way. */
     @Test
     void otherWordsForTheSameAreNoMove() throws Exception {
         TurnState configured = TurnState.AS_CONFIGURED;
@@ -181,7 +183,7 @@ final class NodeRelayTest {
         assertTrue(journal.refusals().stream().anyMatch(line -> line.cause() == Refusal.UNKNOWN_USER));
     }
 
-    /** A firewall that lets everything through but what peers answer. */
+    /** Simulates a firewall that drops only the peers' replies. */
     @Test
     void aReplyThatIsLostIsToldFromAPacketThatNeverArrives() throws Exception {
         try (DeafWay deaf = new DeafWay(target(Way.UDP).address())) {

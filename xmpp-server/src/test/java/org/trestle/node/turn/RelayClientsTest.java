@@ -32,7 +32,7 @@ import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.relay.Alternates;
 
-/** What {@code trestle.turn.proxies} and {@code trestle.turn.limits} make of clients' connections. */
+/** Tests the effect of {@code trestle.turn.proxies} and {@code trestle.turn.limits} on client connections. */
 @EnabledOnOs(OS.LINUX)
 final class RelayClientsTest {
     private static final int SECONDS = 30;
@@ -128,7 +128,7 @@ final class RelayClientsTest {
         return socket;
     }
 
-    /** Asks for the address that the relay sees, by a Binding request. */
+    /** Sends a Binding request and returns the address that the relay sees. */
     private static String mappedAddress(Socket client) throws IOException {
         client.getOutputStream().write(BINDING);
         byte[] answer = new byte[32];

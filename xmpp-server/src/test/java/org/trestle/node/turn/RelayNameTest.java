@@ -60,7 +60,7 @@ final class RelayNameTest {
         assertEquals("outside.example.com", found(plan("10.61.7.3", "203.0.113.9"), "outside.example.com"));
     }
 
-    /** Many machines know their own name at a loopback address only. */
+    /** Many hosts resolve their own name only to a loopback address. */
     @Test
     void whatLeadsToThisMachineItselfLeadsHere() throws Exception {
         assertEquals("own.example.com", found(plan("10.61.7.3", null), "localhost", "own.example.com"));

@@ -13,7 +13,7 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 
-/** Every version reads and writes these very bytes. */
+/** Pins the encoding, which every version must read and write. */
 final class TurnRowsTest {
     private static final Instant THEN = Instant.ofEpochSecond(0x01020304L);
 

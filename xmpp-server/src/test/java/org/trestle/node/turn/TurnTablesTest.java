@@ -48,7 +48,7 @@ final class TurnTablesTest {
                 .getMessage());
     }
 
-    /** Accepted, or why not: as a relay decides. */
+    /** Returns "accepted" or the cause of the refusal, as a relay would decide. */
     private static Object verdict(CredentialBook book, Issued issued, Instant when) {
         for (Candidate candidate : book.candidates(issued.username(), when)) {
             if (candidate.password().equals(issued.password())) {
