@@ -1,6 +1,7 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.RoomScene.admin;
 import static org.trestle.xmpp.server.RoomScene.assertDone;
@@ -18,6 +19,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Setting;
@@ -136,6 +138,45 @@ final class RoomQuotaTest extends RoomBudgetScene {
         assertEquals(2, tables.rows("room-events", room("quiet") + "/").size(), "the smallest history is kept");
     }
 
+    private static Stanza askPoll(Peer who, int number) throws Exception {
+        String poll = "{\"type\":\"polls\",\"command\":\"new-poll\",\"pollId\":\"p" + number + "\",\"question\":\""
+                + "q".repeat(3_000) + "\",\"answers\":[{\"name\":\"yes\"}]}";
+        Conference.tell(
+                who,
+                "polls",
+                Element.of("json-message", Jitsi.NAMESPACE).text(poll).build());
+        return RoomScene.last(RoomScene.upTo(
+                who, each -> each.isError() || each.content().xml().contains("p" + number)));
+    }
+
+    @Test
+    void oneParticipantCannotFillTheDataOfAMeeting() throws Exception {
+        Peer greedy = meet.person(0, "standup");
+        Peer modest = meet.person(1, "standup");
+        meet.meet("standup", greedy, modest);
+        for (int poll = 10; poll < 30; poll++) {
+            assertDone(askPoll(greedy, poll));
+        }
+        askPoll(greedy, 30);
+
+        assertRefused(Condition.RESOURCE_CONSTRAINT, askPoll(greedy, 31));
+        assertDone(askPoll(modest, 32));
+    }
+
+    @Test
+    void theDataOfMeetingsCountsTowardsTheirPool() throws Exception {
+        for (int meeting = 0; refusals(Resource.ROOMS_MEETINGS) == 0; meeting++) {
+            assertTrue(meeting < 30, "nothing is refused");
+            Peer participant = meet.person(0, "m" + meeting);
+            meet.meet("m" + meeting, participant);
+            for (int poll = 10; poll < 30; poll++) {
+                askPoll(participant, poll);
+            }
+        }
+
+        meet.meet("standup", meet.person(0, "standup"));
+    }
+
     @Test
     void largeEventsAreNotStored() throws Exception {
         Peer visitor = anonymous();
@@ -232,6 +273,28 @@ final class RoomQuotaTest extends RoomBudgetScene {
         assertRefused(
                 Condition.SERVICE_UNAVAILABLE, presence(meet.person(0, "standup"), Conference.room("standup"), 0));
         assertDone(presence(meet.helper(0, "jibri"), Conference.room("standup"), 0));
+    }
+
+    @Test
+    void aBurstOfLeavingDoesNotEndTheSession() throws Exception {
+        Peer visitor = anonymous();
+        presence(visitor, room("r"), 0);
+        Presence goodbye = Presence.of(
+                Presence.Type.UNAVAILABLE,
+                null,
+                Jid.of(room("r") + "/" + Conference.nick(visitor)),
+                Element.of("status", "jabber:client").text("s".repeat(60_000)).build());
+
+        // Each is charged twice its size, so the burst takes about three quarters of the budget.
+        visitor.endpoint().loop().execute(() -> {
+            for (long sent = 0; sent < NodeMemory.heapPercent(3) * 3 / 8; sent += 60_000) {
+                visitor.send(goodbye);
+            }
+        });
+        cluster.settle();
+
+        assertFalse(visitor.isEnded());
+        assertDone(presence(visitor, room("next"), 0));
     }
 
     @Test

@@ -25,6 +25,11 @@ public final class JsonData {
         this.data = data;
     }
 
+    /** See {@link MeetingData#by}. */
+    public JsonData by(MeetingRequest request) {
+        return new JsonData(data.by(request));
+    }
+
     /** A copy, which the caller may change. */
     public Map<String, @Nullable Object> get(BareJid room) {
         return read(data.get(room));

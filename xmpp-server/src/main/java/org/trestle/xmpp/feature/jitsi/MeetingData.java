@@ -8,6 +8,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.Occupant;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.jid.BareJid;
 
@@ -33,15 +34,36 @@ public final class MeetingData {
     private final Tables tables;
     private final Rooms rooms;
     private final String table;
+    private final ParticipantQuota quota;
+    /** The session that is charged for changes; null for those that the service makes by itself. */
+    private final @Nullable String author;
 
-    MeetingData(Tables tables, Rooms rooms, String name) {
+    MeetingData(Tables tables, Rooms rooms, String name, ParticipantQuota quota) {
+        this(tables, rooms, Rooms.BELONGINGS + name, quota, null);
+    }
+
+    private MeetingData(Tables tables, Rooms rooms, String table, ParticipantQuota quota, @Nullable String author) {
+        this.quota = quota;
+        this.author = author;
         this.tables = tables;
         this.rooms = rooms;
-        this.table = Rooms.BELONGINGS + name;
+        this.table = table;
+    }
+
+    /** Returns the same data, with changes counting against the quota of the participant who has sent the request. */
+    public MeetingData by(MeetingRequest request) {
+        Occupant sender = request.sender();
+        return request.setup().isHelper(sender.jid())
+                ? this
+                : new MeetingData(tables, rooms, table, quota, sender.session());
     }
 
     public byte @Nullable [] get(BareJid room) {
         return value(tables.get(table, room.toString()));
+    }
+
+    private static int length(byte @Nullable [] value) {
+        return value == null ? 0 : value.length;
     }
 
     private static byte @Nullable [] value(@Nullable Row row) {
@@ -70,6 +92,9 @@ public final class MeetingData {
             return CompletableFuture.completedFuture(true);
         }
         if (!rooms.exists(room) || (after != null && after.length > MOST_BYTES)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        if (number == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
             return CompletableFuture.completedFuture(false);
         }
         Change.Builder change = Change.of();

@@ -44,8 +44,10 @@ public record MeetingRequest(
             if (failed != null) {
                 refuse(Unwritten.error(failed, "the cluster did not answer; try again"));
             } else if (!written) {
-                refuse(StanzaError.of(
-                        Condition.RESOURCE_CONSTRAINT, "the meeting is over, or this is more than is kept of one"));
+                refuse(
+                        StanzaError.of(
+                                Condition.RESOURCE_CONSTRAINT,
+                                "nothing was stored: the meeting has ended, or you or the meeting have reached a storage limit"));
             }
         });
     }

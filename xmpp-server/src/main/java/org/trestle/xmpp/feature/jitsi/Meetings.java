@@ -20,11 +20,13 @@ public final class Meetings {
     private final FeatureContext context;
     private final Rooms rooms;
     private final Setups setups;
+    private final ParticipantQuota quota = new ParticipantQuota();
 
     Meetings(FeatureContext context, Rooms rooms, Setups setups) {
         this.context = context;
         this.rooms = rooms;
         this.setups = setups;
+        context.untilClosed(context.site().cluster().directory().listen(quota));
     }
 
     public Rooms rooms() {
@@ -46,7 +48,7 @@ public final class Meetings {
 
     /** What a service of this name keeps, and who is told on each node when it changes. */
     public MeetingData data(String name, MeetingData.Listener changed) {
-        MeetingData data = new MeetingData(context.site().cluster().tables(), rooms, name);
+        MeetingData data = new MeetingData(context.site().cluster().tables(), rooms, name, quota);
         context.untilClosed(data.follow(changed));
         return data;
     }

@@ -12,6 +12,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Role;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureSite;
 
@@ -40,12 +41,14 @@ final class Sightings implements Directory.Listener {
     private final Map<String, Instant> fresh = new ConcurrentHashMap<>();
 
     private final Counter dropped;
+    private final TaskMonitor monitor;
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer timer;
 
     Sightings(FeatureSite site) {
         this.site = site;
         this.dropped = site.registry().counter("xmpp.last.dropped");
+        this.monitor = new TaskMonitor("last-activity", site.registry());
         arm();
     }
 
@@ -111,8 +114,10 @@ final class Sightings implements Directory.Listener {
                 break;
             }
         }
-        if (!batch.isEmpty()) {
-            site.cluster().tables().commit(change.build()).whenComplete((done, failed) -> {
+        if (batch.isEmpty()) {
+            monitor.succeeded();
+        } else {
+            monitor.watch(site.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
                 if (failed != null) {
                     batch.forEach((account, old) ->
                             waiting.merge(account, old, (now, same) -> new Sighting(old.seen.and(now.seen), now.lost)));

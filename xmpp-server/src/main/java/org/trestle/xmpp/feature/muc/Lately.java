@@ -14,10 +14,17 @@ final class Lately {
 
     /** The last values, none of which is 0. */
     private static final class Ring {
-        private final AtomicLongArray values = new AtomicLongArray(MOST);
+        private static final AtomicLongArray EMPTY = new AtomicLongArray(MOST);
+
+        /** Allocated on first use, because most sessions need only one of their two rings. */
+        private volatile AtomicLongArray values = EMPTY;
+
         private final AtomicInteger next = new AtomicInteger();
 
         void add(long value) {
+            if (isEmpty()) {
+                values = new AtomicLongArray(MOST);
+            }
             values.set(Math.floorMod(next.getAndIncrement(), MOST), value);
         }
 

@@ -44,7 +44,7 @@ public final class MucFeature implements Feature {
         Timers timers = context.site().timers();
         RoomServices services =
                 new RoomServices(cluster.tables(), context.site().domains());
-        RoomBook book = new RoomBook(cluster.tables(), timers);
+        RoomBook book = new RoomBook(cluster.tables(), timers, context.site().registry());
         FeatureSite site = context.site();
         RoomTariff tariff = new RoomTariff(cluster.tables(), book, site.priorities());
         RoomLedger ledger = new RoomLedger(cluster.tables(), book, tariff);

@@ -24,6 +24,7 @@ final class RoomBacklog {
     /** A sender whose backlog stays within this is served whatever the others do. */
     private static final int GUARANTEED_SENDER_BYTES = 8 << 10;
 
+    private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
     private static final int BACKPRESSURE_SENDER_BYTES = 256 << 10;
 
     private final Budget budget;
@@ -55,8 +56,11 @@ final class RoomBacklog {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            // Leaving is not refused, because the client would not notice. A flood of it ends the session instead.
-            if (waiting <= BACKPRESSURE_SENDER_BYTES || sender.priority() == Priority.RESERVED) {
+            // A client would not notice that leaving was refused, so it may use the whole budget. Beyond that, a flood
+            // of it ends the session, which leaves all rooms too.
+            if (budget.admits(weight, Priority.RESERVED)
+                    || waiting <= GUARANTEED_LEAVING_BYTES
+                    || sender.priority() == Priority.RESERVED) {
                 return;
             }
             sender.overrun();

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -47,9 +48,9 @@ final class RoomBook {
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
 
-    RoomBook(Tables tables, Timers timers) {
+    RoomBook(Tables tables, Timers timers, MeterRegistry registry) {
         this.tables = tables;
-        this.unsaid = new Unsaid(tables, timers);
+        this.unsaid = new Unsaid(tables, timers, registry);
     }
 
     /** {@code told} gets the events of each entry, on the thread that applies the log, when the room is as they say. */

@@ -313,8 +313,8 @@ final class RoomQuota {
                             + "; leave or destroy rooms, or send less data");
         }
         boolean small = forNewcomer || bytes <= (pool.isAnonymous() ? SMALL_ANONYMOUS_BYTES : SMALL_ACCOUNT_BYTES);
-        int percent =
-                growth.smallUpdate || pool == RoomPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
+        boolean inProgress = growth.smallUpdate || (small && ofRoom && !joins);
+        int percent = inProgress || pool == RoomPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
         if (!fits(pool, growth.bytes, percent)
                 && (priority != Priority.RESERVED || used() + growth.bytes > capacity() / 100 * RESERVED_PERCENT)) {
             throw refusal(pool, "the server has no memory left for this in rooms; try again later");

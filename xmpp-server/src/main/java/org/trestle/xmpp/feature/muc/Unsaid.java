@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -8,6 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 
@@ -21,10 +23,12 @@ final class Unsaid {
 
     private final Tables tables;
     private final Timers timers;
+    private final TaskMonitor monitor;
     private final Set<String> keys = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean deleting = new AtomicBoolean();
 
-    Unsaid(Tables tables, Timers timers) {
+    Unsaid(Tables tables, Timers timers, MeterRegistry registry) {
+        this.monitor = new TaskMonitor("room-history-cleanup", registry);
         this.tables = tables;
         this.timers = timers;
     }
@@ -78,11 +82,15 @@ final class Unsaid {
         }
         Change.Builder change = Change.of();
         some.forEach(key -> change.delete(RoomBook.EVENTS, key));
-        tables.commit(change.build()).whenComplete((outcome, failed) -> next(failed == null ? Duration.ZERO : AGAIN));
+        monitor.watch(tables.commit(change.build()))
+                .whenComplete((outcome, failed) -> next(failed == null ? Duration.ZERO : AGAIN));
     }
 
     private void next(Duration delay) {
         deleting.set(false);
+        if (keys.isEmpty()) {
+            monitor.succeeded();
+        }
         plan(delay);
     }
 }

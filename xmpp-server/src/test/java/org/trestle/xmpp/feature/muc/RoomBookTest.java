@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +23,7 @@ final class RoomBookTest {
     private static final BareJid ROOM = BareJid.of("talk@conference.trestle.test");
 
     private final Tables tables = new LocalTables();
-    private final RoomBook book = new RoomBook(tables, unused());
+    private final RoomBook book = new RoomBook(tables, unused(), new SimpleMeterRegistry());
 
     private static Timers unused() {
         return (Timers) Proxy.newProxyInstance(

@@ -118,7 +118,8 @@ public final class AvModeration implements JitsiService {
                     .filter(AvModeration::isModerator)
                     .forEach(each -> moderators.add(room + "/" + each.nick()));
         }
-        request.awaits(data().change(
+        request.awaits(data().by(request)
+                .change(
                         room,
                         now -> {
                             Moderation before = Moderation.of(now, media);

@@ -106,7 +106,8 @@ public final class Breakout implements JitsiService {
         } else if (action.equals(ACTION + "remove")) {
             BareJid room = room(request, main, "breakoutRoomJid");
             if (room != null) {
-                request.awaits(data().change(
+                request.awaits(data().by(request)
+                        .change(
                                 main,
                                 kept -> Family.of(kept).without(room).put(kept),
                                 change -> meetings().rooms().end(change, room, "Breakout room removed.", main)));
@@ -139,8 +140,8 @@ public final class Breakout implements JitsiService {
             request.refuse(StanzaError.of(
                     Condition.NOT_ACCEPTABLE, "the name of a room has at most " + MOST_CHARS + " characters"));
         } else {
-            request.awaits(
-                    data().change(main, kept -> Family.of(kept).with(room, name).put(kept)));
+            request.awaits(data().by(request)
+                    .change(main, kept -> Family.of(kept).with(room, name).put(kept)));
             meetings().rooms().subject(room, name);
         }
     }

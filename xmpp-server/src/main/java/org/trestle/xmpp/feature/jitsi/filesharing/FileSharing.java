@@ -127,7 +127,7 @@ public final class FileSharing implements JitsiService {
     }
 
     private void change(MeetingRequest request, Consumer<Map<String, @Nullable Object>> edit) {
-        request.awaits(data().change(request.room(), kept -> {
+        request.awaits(data().by(request).change(request.room(), kept -> {
             Map<String, @Nullable Object> files = files(kept);
             edit.accept(files);
             kept.put(FILES, files);

@@ -83,7 +83,7 @@ public final class RoomMetadata implements JitsiService {
         } else if (OURS.contains(key)) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only the server sets " + key));
         } else if (request.isOfModerator()) {
-            request.awaits(data().change(request.room(), now -> now.put(key, said.get("data"))));
+            request.awaits(data().by(request).change(request.room(), now -> now.put(key, said.get("data"))));
         }
     }
 

@@ -109,7 +109,7 @@ public final class Polls implements JitsiService {
         } else if (poll(data().get(request.room()), id) != null) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "there is a poll with this id"));
         } else {
-            request.awaits(data().change(request.room(), now -> put(now, poll, "new-poll", poll.json())));
+            request.awaits(data().by(request).change(request.room(), now -> put(now, poll, "new-poll", poll.json())));
         }
     }
 
@@ -121,7 +121,7 @@ public final class Polls implements JitsiService {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "say true or false to each answer of this poll"));
         } else {
             Voter voter = voter(request);
-            request.awaits(data().change(request.room(), now -> {
+            request.awaits(data().by(request).change(request.room(), now -> {
                 Poll current = poll(now, id);
                 Poll answered = current == null ? null : current.answered(answers, voter);
                 if (answered != null && !answered.equals(current)) {

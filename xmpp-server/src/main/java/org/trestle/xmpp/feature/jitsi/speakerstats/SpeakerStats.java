@@ -78,7 +78,7 @@ public final class SpeakerStats implements JitsiService {
         long now = now();
         boolean silent = "true".equals(request.element().attribute("silence"));
         String nick = request.sender().nick();
-        request.awaits(data().change(request.room(), kept -> {
+        request.awaits(data().by(request).change(request.room(), kept -> {
             silence(kept, now);
             Speaker.of(kept, nick)
                     .called(Jitsi.name(request.sender()))
