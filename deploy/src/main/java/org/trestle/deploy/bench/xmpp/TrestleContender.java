@@ -116,6 +116,15 @@ final class TrestleContender implements XmppContender {
         process.awaitPort(new InetSocketAddress(host(node), COMPONENTS));
     }
 
+    /** Returns what all nodes have logged so far. */
+    List<String> logLines() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (int node = 0; node < nodes.size(); node++) {
+            lines.addAll(Files.readAllLines(directory.resolve("log" + node)));
+        }
+        return lines;
+    }
+
     private Path data(int node) {
         return directory.resolve("data" + node);
     }

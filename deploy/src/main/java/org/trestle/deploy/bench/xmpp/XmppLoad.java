@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -24,14 +23,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import javax.crypto.Mac;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
 
 /** The clients and components of one measurement, on one thread. */
 final class XmppLoad implements AutoCloseable {
-    private static final String STREAM = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
+    static final String STREAM = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='" + XmppContender.DOMAIN + "'>";
 
     private static final String OPEN =
@@ -151,66 +146,10 @@ final class XmppLoad implements AutoCloseable {
         throw new IOException("nothing arrives at " + jid);
     }
 
-    /** SCRAM-SHA-1 (RFC 5802), as a client that has seen the salt before. */
     private void scram(LoadStream stream, String user) throws IOException {
-        String nonce = Long.toHexString(System.nanoTime()) + user;
-        String first = "n=" + user + ",r=" + nonce;
-        String challenge = stream.ask(
-                "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='SCRAM-SHA-1'>" + base64("n,," + first)
-                        + "</auth>",
-                "</challenge>");
-        String encoded = challenge.substring(0, challenge.length() - "</challenge>".length());
-        String serverFirst = new String(
-                Base64.getDecoder().decode(encoded.substring(encoded.lastIndexOf('>') + 1)), StandardCharsets.UTF_8);
-        String withoutProof = "c=biws,r=" + field(serverFirst, 'r');
-        String message = first + "," + serverFirst + "," + withoutProof;
-        try {
-            byte[] key =
-                    salted.computeIfAbsent(field(serverFirst, 's') + "/" + field(serverFirst, 'i'), XmppLoad::pbkdf2);
-            byte[] clientKey = hmac(key, "Client Key");
-            byte[] signature = hmac(MessageDigest.getInstance("SHA-1").digest(clientKey), message);
-            for (int i = 0; i < clientKey.length; i++) {
-                clientKey[i] ^= signature[i];
-            }
-            String proof = withoutProof + ",p=" + Base64.getEncoder().encodeToString(clientKey);
-            stream.ask(
-                    "<response xmlns='urn:ietf:params:xml:ns:xmpp-sasl'>" + base64(proof) + "</response>", "<success");
-            stream.ask("", ">");
-        } catch (GeneralSecurityException missing) {
-            throw new IOException(missing);
-        }
-    }
-
-    private static byte[] pbkdf2(String saltAndRounds) {
-        int slash = saltAndRounds.lastIndexOf('/');
-        byte[] salt = Base64.getDecoder().decode(saltAndRounds.substring(0, slash));
-        int rounds = Integer.parseInt(saltAndRounds.substring(slash + 1));
-        try {
-            return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA1")
-                    .generateSecret(new PBEKeySpec(XmppContender.PASSWORD.toCharArray(), salt, rounds, 160))
-                    .getEncoded();
-        } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException(missing);
-        }
-    }
-
-    private static String field(String message, char name) {
-        for (String field : message.split(",")) {
-            if (field.length() > 1 && field.charAt(0) == name && field.charAt(1) == '=') {
-                return field.substring(2);
-            }
-        }
-        throw new IllegalArgumentException("no " + name + " in " + message);
-    }
-
-    private static byte[] hmac(byte[] key, String text) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance("HmacSHA1");
-        mac.init(new SecretKeySpec(key, "HmacSHA1"));
-        return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static String base64(String text) {
-        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+        ScramClient scram = new ScramClient(user, salted);
+        stream.ask(scram.response(stream.ask(scram.auth(), ScramClient.CHALLENGE_END)), "<success");
+        stream.ask("", ">");
     }
 
     private static String sha1(String text) throws IOException {

@@ -1,0 +1,51 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+/** Clients that logged in before an overload. Each sends itself a message twice a second and measures the round trip. */
+final class EstablishedClients implements AutoCloseable {
+    private static final int PERIOD_MILLIS = 500;
+
+    private final XmppLoad load = new XmppLoad();
+    private final List<LoadStream> streams = new ArrayList<>();
+    private final ConcurrentLinkedQueue<Long> roundTripNanos = new ConcurrentLinkedQueue<>();
+
+    EstablishedClients(InetSocketAddress server, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            LoadStream stream = load.login(server, Way.TLS, Friends.name(i), "established");
+            streams.add(stream);
+            exchange(stream, "<message to='" + Friends.jid(i) + "/established'><body>still here</body></message>");
+        }
+    }
+
+    private void exchange(LoadStream stream, String message) {
+        long sent = System.nanoTime();
+        stream.asking(message, "</message>").thenRun(() -> {
+            roundTripNanos.add(System.nanoTime() - sent);
+            load.group().schedule(() -> exchange(stream, message), PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+        });
+    }
+
+    /** Returns the round trips since the previous call. */
+    List<Long> takeRoundTrips() {
+        List<Long> taken = new ArrayList<>();
+        for (Long next = roundTripNanos.poll(); next != null; next = roundTripNanos.poll()) {
+            taken.add(next);
+        }
+        return taken;
+    }
+
+    long disconnected() {
+        return streams.stream().filter(stream -> !stream.channel().isActive()).count();
+    }
+
+    @Override
+    public void close() {
+        load.close();
+    }
+}

@@ -1,0 +1,208 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.Cost;
+import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
+
+/** Measures the peak login rate of one node of three, then offers it a multiple of that rate. */
+public final class OverloadBench {
+    /** The share of the peak that must remain under overload. */
+    private static final double TARGET = 0.7;
+
+    /** Enough to saturate the node, and few enough that it refuses none. */
+    private static final int CONCURRENCY = 200;
+
+    private static final int ESTABLISHED = 50;
+
+    private static final String USAGE = """
+            usage: deploy/bench overload [OPTION]...
+              --warm-up N   seconds of logins before the measurement (default 60)
+              --seconds N   duration of each measured phase (default 20)
+              --factor N    arrival rate as a multiple of the peak (default 10)
+            """;
+
+    private OverloadBench() {}
+
+    record Options(Duration warmUp, Duration phase, int factor) {
+        static Options of(List<String> words) {
+            int warmUp = 60;
+            int seconds = 20;
+            int factor = 10;
+            for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
+                String word = rest.next();
+                switch (word) {
+                    case "--warm-up" -> warmUp = Integer.parseInt(rest.next());
+                    case "--seconds" -> seconds = Integer.parseInt(rest.next());
+                    case "--factor" -> factor = Integer.parseInt(rest.next());
+                    default -> throw new IllegalArgumentException("there is no option " + word);
+                }
+            }
+            if (warmUp < 1 || seconds < 1 || factor < 1) {
+                throw new IllegalArgumentException("all options must be at least 1");
+            }
+            return new Options(Duration.ofSeconds(warmUp), Duration.ofSeconds(seconds), factor);
+        }
+    }
+
+    /**
+     * One measured phase.
+     *
+     * @param cores processors used by the loaded node, by the other two nodes, and by the generator
+     */
+    record Phase(String name, double seconds, LoginLoad.Tally logins, List<Long> roundTripNanos, List<Double> cores) {
+        double completedPerSecond() {
+            return logins.completedInTime / seconds;
+        }
+
+        double arrivalsPerSecond() {
+            return logins.arrivals / seconds;
+        }
+    }
+
+    /**
+     * @param fencings log lines in which a node fenced itself or declared another one lost
+     * @param disconnected established clients that lost their connection
+     */
+    record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
+        /** The higher of the two measurements, so that a slow first one cannot improve the result. */
+        double peak() {
+            return Math.max(before.completedPerSecond(), after.completedPerSecond());
+        }
+
+        double goodput() {
+            return overload.completedPerSecond() / peak();
+        }
+
+        boolean safe() {
+            return fencings.isEmpty() && disconnected == 0 && overload.logins.count(Outcome.FAILED) == 0;
+        }
+    }
+
+    /** Arguments: the distribution, a directory for the nodes' data, then the options. Exits with 1 if a target is missed. */
+    public static void main(String[] words) throws IOException {
+        List<String> all = List.of(words);
+        Options options;
+        try {
+            options = Options.of(all.subList(2, all.size()));
+        } catch (IllegalArgumentException | NoSuchElementException wrong) {
+            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+            System.exit(2);
+            return;
+        }
+        Result result = measure(Path.of(words[0]), Path.of(words[1]), options);
+        System.out.print(report(result));
+        System.exit(result.safe() && result.goodput() >= TARGET ? 0 : 1);
+    }
+
+    static Result measure(Path distribution, Path scratch, Options options) throws IOException {
+        TrestleContender cluster = new TrestleContender(distribution, scratch.resolve("overload"), 3, true);
+        try {
+            cluster.start();
+            return measure(cluster, options);
+        } finally {
+            cluster.stop();
+        }
+    }
+
+    private static Result measure(TrestleContender cluster, Options options) throws IOException {
+        try (EstablishedClients established = new EstablishedClients(cluster.clients(), ESTABLISHED);
+                LoginLoad load = new LoginLoad(cluster.clients())) {
+            List<String> earlier = cluster.logLines();
+            Duration third = options.warmUp.dividedBy(3);
+            double cold = load.closedLoop(CONCURRENCY, third).completedInTime / (third.toMillis() / 1e3);
+            load.openLoop(options.factor * cold, third); // The JIT compiler must see refusals as well.
+            load.closedLoop(CONCURRENCY, third);
+
+            Duration time = options.phase;
+            Phase before = phase("Peak, before", time, cluster, established, () -> load.closedLoop(CONCURRENCY, time));
+            double rate = options.factor * before.completedPerSecond();
+            Phase overload = phase("Overload", time, cluster, established, () -> load.openLoop(rate, time));
+            Phase after = phase("Peak, after", time, cluster, established, () -> load.closedLoop(CONCURRENCY, time));
+            List<String> fencings = cluster.logLines().stream()
+                    .filter(line -> line.contains("fenced") || line.contains(" is lost"))
+                    .filter(line -> !earlier.contains(line))
+                    .toList();
+            return new Result(before, overload, after, fencings, established.disconnected());
+        }
+    }
+
+    private interface Load {
+        LoginLoad.Tally run() throws IOException;
+    }
+
+    private static Phase phase(
+            String name, Duration duration, TrestleContender cluster, EstablishedClients established, Load load)
+            throws IOException {
+        List<Long> nodes = cluster.processes();
+        List<List<Long>> groups = List.of(
+                nodes.subList(0, 1),
+                nodes.subList(1, nodes.size()),
+                List.of(ProcessHandle.current().pid()));
+        established.takeRoundTrips();
+        long[] micros = new long[groups.size()];
+        for (int i = 0; i < micros.length; i++) {
+            micros[i] = Cost.of(groups.get(i)).cpuMicros();
+        }
+        long start = System.nanoTime();
+        LoginLoad.Tally logins = load.run();
+        double elapsedMicros = (System.nanoTime() - start) / 1e3;
+        Double[] cores = new Double[micros.length];
+        for (int i = 0; i < micros.length; i++) {
+            cores[i] = (Cost.of(groups.get(i)).cpuMicros() - micros[i]) / elapsedMicros;
+        }
+        return new Phase(name, duration.toMillis() / 1e3, logins, established.takeRoundTrips(), List.of(cores));
+    }
+
+    static String report(Result result) {
+        StringBuilder text = new StringBuilder("| Phase | Arrivals/s | Logins/s | Refused | Failed | Timed out"
+                + " | Login, ms (median, p99) | Refusal, ms | Established clients' round trip, ms"
+                + " | Cores: node, other nodes, generator |\n|---|---|---|---|---|---|---|---|---|---|\n");
+        for (Phase phase : List.of(result.before, result.overload, result.after)) {
+            text.append(String.format(
+                    Locale.ROOT,
+                    "| %s | %.0f | %.0f | %d | %d | %d | %s | %s | %s | %.2f, %.2f, %.2f |%n",
+                    phase.name,
+                    phase.arrivalsPerSecond(),
+                    phase.completedPerSecond(),
+                    phase.logins.count(Outcome.REFUSED),
+                    phase.logins.count(Outcome.FAILED),
+                    phase.logins.count(Outcome.TIMED_OUT),
+                    percentiles(phase.logins.loginNanos),
+                    percentiles(phase.logins.refusalNanos),
+                    percentiles(phase.roundTripNanos),
+                    phase.cores.get(0),
+                    phase.cores.get(1),
+                    phase.cores.get(2)));
+        }
+        text.append(String.format(
+                Locale.ROOT,
+                "%nAt %.1f times the peak rate, completed logins were %.0f %% of the peak (target: %.0f %%).%n"
+                        + "Fenced or lost nodes: %d. Established clients disconnected: %d of %d.%n",
+                result.overload.arrivalsPerSecond() / result.peak(),
+                100 * result.goodput(),
+                100 * TARGET,
+                result.fencings.size(),
+                result.disconnected,
+                ESTABLISHED));
+        result.fencings.forEach(line -> text.append(line).append('\n'));
+        if (!result.overload.logins.firstFailure.isEmpty()) {
+            text.append("First failure: ")
+                    .append(result.overload.logins.firstFailure)
+                    .append('\n');
+        }
+        return text.toString();
+    }
+
+    private static String percentiles(List<Long> nanos) {
+        List<Long> sorted = nanos.stream().sorted().toList();
+        return sorted.isEmpty()
+                ? ""
+                : sorted.get(sorted.size() / 2) / 1_000_000 + ", " + sorted.get(sorted.size() * 99 / 100) / 1_000_000;
+    }
+}
