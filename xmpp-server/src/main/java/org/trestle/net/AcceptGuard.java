@@ -2,6 +2,8 @@ package org.trestle.net;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +22,12 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     /** No rest is longer, so that a port is back soon after descriptors are. */
     static final Duration LONGEST_REST = Duration.ofSeconds(2);
 
+    /** Connections that the kernel keeps until they are accepted. Beyond this it drops packets, and clients wait for seconds. */
+    public static final int BACKLOG = 4096;
+
+    /** Netty's default of 16 cannot keep up with a flood while the event loop is busy, so the excess would not be refused quickly. */
+    private static final int ACCEPTS_PER_TURN = 256;
+
     private static final Logger LOG = LoggerFactory.getLogger(AcceptGuard.class);
 
     private final Tally<Admission.Event> counters;
@@ -28,6 +36,11 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
 
     public AcceptGuard(Tally<Admission.Event> counters) {
         this.counters = counters;
+    }
+
+    /** Returns the allocator that sets how many connections a listening channel accepts in one turn of its loop. */
+    public static RecvByteBufAllocator batches() {
+        return new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTS_PER_TURN);
     }
 
     @Override

@@ -1,97 +1,91 @@
 package org.trestle.net;
 
 import java.net.InetSocketAddress;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.Subscriber;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.PendingConnections;
 
-/** Keeps the limits of one listener: of its connections, and of those that it does not know yet. Any thread. */
+/** Limits the connections of one listener: all of them, and the unauthenticated ones of each address. Thread-safe. */
 public final class Admission {
-
-    /** What is counted of those who come. */
+    /** What is counted for arriving connections. */
     public enum Event {
-        /** A connection was taken. */
+        /** A connection was accepted. */
         CONNECTED,
-        /** A connection could not be taken, because the process has no file descriptor left or the like. */
+        /** A connection could not be accepted, for example because the process has no file descriptor left. */
         ACCEPT_FAILED,
-        /** A connection was closed at once because there are as many as there may be, all of them known. */
+        /** A connection was closed at once, because a limit is reached and no other connection could be displaced. */
         REFUSED_FULL,
-        /** The oldest unauthenticated connection, of an address or of all, made room. */
+        /** An idle or stalled connection without a session was closed to make room. */
         DISPLACED
     }
 
     private final int most;
-    private final int mostUnauthenticated;
     private final Tally<Event> counters;
+    private final PendingConnections.Listener pending;
+    private final Predicate<InetSocketAddress> reserved;
     private final AtomicInteger connections = new AtomicInteger();
-    /** Those that are not known yet, by address, in the order in which they came. */
-    private final ConcurrentMap<String, Set<Ticket>> unauthenticated = new ConcurrentHashMap<>();
-
-    /** All of them by the order in which they came. */
-    private final NavigableMap<Long, Ticket> strangers = new ConcurrentSkipListMap<>();
-
-    private final AtomicLong arrivals = new AtomicLong();
     private final CompletableFuture<Void> empty = new CompletableFuture<>();
     private volatile boolean closed;
 
-    /**
-     * @param most connections at once
-     * @param mostUnauthenticated of them that are not known yet, for each IPv4 address or IPv6 network of 64 bits
-     */
+    /** Creates the limits of a listener that does not share the node-wide limit on pending connections. */
     public Admission(int most, int mostUnauthenticated, Tally<Event> counters) {
-        this.most = most;
-        this.mostUnauthenticated = mostUnauthenticated;
-        this.counters = counters;
+        this(most, mostUnauthenticated, counters, HandshakeGate.unlimited());
     }
 
-    /** A connection that was let in. Used on its event loop only. */
+    /**
+     * @param most connections at once
+     * @param mostUnauthenticated unauthenticated connections for each IPv4 address or IPv6 /64 network
+     */
+    public Admission(int most, int mostUnauthenticated, Tally<Event> counters, HandshakeGate gate) {
+        this.most = most;
+        this.counters = counters;
+        this.pending = gate.pending().listener(mostUnauthenticated);
+        this.reserved = gate::isReserved;
+    }
+
+    /** An admitted connection. Confined to its event loop. */
     public final class Ticket {
-        private final long number = arrivals.incrementAndGet();
-        private final String peer;
-        private final Runnable close;
-        private boolean known;
-        private boolean given = true;
+        private final PendingConnections.Connection connection;
+        private boolean held = true;
 
-        private Ticket(String peer, Runnable close) {
-            this.peer = peer;
-            this.close = close;
+        private Ticket(PendingConnections.Connection connection) {
+            this.connection = connection;
         }
 
-        /** The peer is known now and no longer counts against its address. */
+        /** The connection's handshake was queued or admitted, which protects it from displacement for a while. */
+        public void progress() {
+            connection.progress();
+        }
+
+        /** The peer has authenticated and no longer counts against its address. */
         public void authenticated() {
-            if (!known) {
-                known = true;
-                leave(this);
-            }
+            connection.authenticated();
         }
 
-        /** The connection is over. */
+        /** The connection has a session and can no longer be displaced. */
+        public void established() {
+            connection.remove();
+        }
+
+        /** The connection is closed. */
         public void giveBack() {
-            if (given) {
-                given = false;
-                authenticated();
+            if (held) {
+                held = false;
+                connection.remove();
                 left();
             }
         }
     }
 
     /**
-     * Lets a connection in, or gives null and counts why not. When there are as many as there may be, of its address or of all,
-     * the oldest unauthenticated one has to go: many may share the address, and who is about to log in does so soon.
+     * Admits a connection, or counts a refusal and returns null. {@link PendingConnections} describes what happens at a limit.
      *
-     * @param close ends the connection, from any thread
+     * @param close closes the connection if it is displaced later; called on any thread
      */
     public @Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
         int open = connections.incrementAndGet();
@@ -99,52 +93,25 @@ public final class Admission {
             left();
             return null;
         }
-        if (open > most) {
-            Map.Entry<Long, Ticket> oldest = strangers.pollFirstEntry();
-            if (oldest == null) {
-                left();
-                counters.count(Event.REFUSED_FULL);
-                return null;
-            }
-            displace(oldest.getValue());
-        }
-        Ticket ticket = new Ticket(Subscriber.of(peer), close);
-        Ticket oldest = enter(ticket);
-        if (oldest != null) {
-            displace(oldest);
+        PendingConnections.Connection connection =
+                pending.add(Subscriber.of(peer), open > most, reserved.test(peer), () -> {
+                    counters.count(Event.DISPLACED);
+                    close.run();
+                });
+        if (connection == null) {
+            left();
+            counters.count(Event.REFUSED_FULL);
+            return null;
         }
         counters.count(Event.CONNECTED);
-        return ticket;
-    }
-
-    private void displace(Ticket ticket) {
-        leave(ticket);
-        counters.count(Event.DISPLACED);
-        ticket.close.run();
-    }
-
-    /** Adds it; returns the one that has to make room for it, which counts no more. */
-    private @Nullable Ticket enter(Ticket ticket) {
-        strangers.put(ticket.number, ticket);
-        AtomicReference<@Nullable Ticket> displaced = new AtomicReference<>();
-        unauthenticated.compute(ticket.peer, (key, others) -> {
-            Set<Ticket> all = others == null ? new LinkedHashSet<>(4) : others;
-            if (all.size() >= mostUnauthenticated) {
-                Iterator<Ticket> first = all.iterator();
-                displaced.set(first.next());
-                first.remove();
-            }
-            all.add(ticket);
-            return all;
-        });
-        return displaced.get();
+        return new Ticket(connection);
     }
 
     public int connections() {
         return connections.get();
     }
 
-    /** Lets nobody in from now on; completes when the last connection is over and its stream has been told. */
+    /** Admits no further connections. Completes when the last connection is closed and its stream has been notified. */
     public CompletionStage<Void> close() {
         closed = true;
         if (connections.get() == 0) {
@@ -161,13 +128,5 @@ public final class Admission {
         if (connections.decrementAndGet() == 0 && closed) {
             empty.complete(null);
         }
-    }
-
-    private void leave(Ticket ticket) {
-        strangers.remove(ticket.number);
-        unauthenticated.computeIfPresent(ticket.peer, (key, all) -> {
-            all.remove(ticket);
-            return all.isEmpty() ? null : all;
-        });
     }
 }

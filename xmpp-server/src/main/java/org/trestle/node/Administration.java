@@ -84,6 +84,7 @@ final class Administration {
                 services.offers,
                 services.keys,
                 services.challenges,
+                services.gate,
                 footing.metrics)));
         capabilities.add(new SshService(
                 new SshService.Parts(
@@ -216,7 +217,8 @@ final class Administration {
                         timers::nanos),
                 elsewhere,
                 new ChallengeRoute(services.challenges),
-                footing.pages));
+                footing.pages,
+                services.gate));
     }
 
     private @Nullable String primary() {

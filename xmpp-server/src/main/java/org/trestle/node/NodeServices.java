@@ -1,11 +1,14 @@
 package org.trestle.node;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.acme.Acme;
 import org.trestle.node.acme.AcmeRows;
@@ -32,7 +35,9 @@ import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.node.xmpp.XmppOptions;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSwitch;
+import org.trestle.turn.policy.Network;
 import org.trestle.xmpp.server.XmppServer;
+import org.trestle.xmpp.session.ReservedAddresses;
 
 /** What a node is there for: XMPP and the relay, with the certificates that they show. */
 final class NodeServices {
@@ -47,6 +52,7 @@ final class NodeServices {
     final LoginJournal journal;
     final OtherRelays others;
     final XmppOptions offers;
+    final HandshakeGate gate;
     final XmppService service;
     final XmppSwitch xmpp;
     final People people;
@@ -101,10 +107,19 @@ final class NodeServices {
                 new OfferedRelays(relays, others, timers::now),
                 journal,
                 BufferBudgets.ofNode(footing.metrics));
+        ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());
+        started.add("reserved addresses", infrastructure);
+        List<Network> reserved = options.xmpp().limits().reservedNetworks();
+        gate = new HandshakeGate(
+                HandshakeLimits.ofThisNode(),
+                infrastructure.or(
+                        peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
+                timers::nanos,
+                footing.metrics);
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(
-                        offers.settings(listening),
+                        offers.settings(listening).withGate(gate),
                         cluster,
                         access.mechanisms,
                         access.accounts,

@@ -16,6 +16,7 @@ import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.Admission;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
@@ -53,6 +54,7 @@ final class SharedService implements Capability {
             XmppOptions options,
             NodeKeys keys,
             Challenges challenges,
+            HandshakeGate gate,
             MeterRegistry metrics) {}
 
     SharedService(Parts parts) {
@@ -111,7 +113,10 @@ final class SharedService implements Capability {
                             from -> config.turn().proxies().stream().anyMatch(network -> network.contains(from)),
                             from -> config.web().proxies().stream().anyMatch(network -> network.contains(from))),
                     new SharedLimits(
-                            usual.undecided(), config.xmpp().limits().unauthenticatedPerAddress(), usual.decision()),
+                            usual.undecided(),
+                            config.xmpp().limits().unauthenticatedPerAddress(),
+                            usual.decision(),
+                            parts.gate()),
                     parts.options().buffers());
         } catch (SSLException unusable) {
             throw new ConsoleException(

@@ -3,6 +3,8 @@ package org.trestle.node;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -10,11 +12,14 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.net.Admission;
+import org.trestle.net.admission.BusyGate;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.xmpp.stream.StreamCounters;
@@ -125,5 +130,26 @@ final class SharedPortLimitsTest extends SharedPortHarness {
         assertEquals(0, count("internal-error"));
         assertEquals(0, streams.entrance().counters().total(StreamCounters.Event.INTERNAL_ERROR));
         relays(Way.TCP);
+    }
+
+    @Test
+    void tlsIsRefusedWithAnAlertOrWaitsForItsTurn() throws Exception {
+        BusyGate busy = new BusyGate();
+        open(address -> false, SharedLimits.DEFAULT.withGate(busy.gate));
+        busy.fill(group.next());
+        try (WireClient refused = client()) {
+            SSLException alert = assertThrows(SSLException.class, () -> refused.startTls("xmpp-client"));
+            assertTrue(alert.getMessage().contains("internal_error"), alert.getMessage());
+        }
+        assertEquals(1, count("overloaded"));
+
+        busy.emptyQueue();
+        try (WireClient queued = client()) {
+            FutureTask<String> tls = new FutureTask<>(() -> queued.startTls("xmpp-client"));
+            new Thread(tls, "queued client").start();
+            busy.admitWhenQueued();
+            tls.get();
+            echoes(queued);
+        }
     }
 }

@@ -49,8 +49,21 @@ public enum Resource {
     TURN_BUFFERS(Unit.BYTES, "the buffers of TURN connections", Remedy.HOSTILE_PEERS),
     TURN_ALLOCATIONS(Unit.COUNT, "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays"),
 
-// Connections and admission control.
-;
+    // Connections and admission control.
+    HANDSHAKES(
+            Unit.COUNT,
+            "logins in progress",
+            "spread the clients over more nodes or processors; refused clients retry"),
+    PENDING_CONNECTIONS(
+            Unit.COUNT,
+            "connections that have not logged in",
+            "block the source of the connections, or " + Remedy.MORE_HEAP),
+    SESSIONS(Unit.COUNT, "client sessions", "spread the clients over more nodes, or " + Remedy.MORE_HEAP),
+    ROOM_JOINS(
+            Unit.BYTES,
+            "requests to join rooms",
+            "keep rooms smaller or give the nodes more processors; refused clients retry"),
+    ;
 
     /** What a budget counts. */
     public enum Unit {

@@ -64,6 +64,7 @@ public final class Liveness implements AutoCloseable {
     private final Subscription changes;
     private final Subscription refusals;
     private volatile boolean serving;
+    private volatile boolean started;
     private volatile boolean closed;
     private volatile long ownEpoch = NONE;
     private volatile long lastQuorum;
@@ -117,10 +118,10 @@ public final class Liveness implements AutoCloseable {
         this.timers = timers;
         this.loop = loop;
         this.notifier = notifier;
-        pings = new Pings(
-                transport, members, timers, lease.ping(), applied::get, () -> loop.execute(this::news), this::answered);
+        // Handlers can be called as soon as they are registered, so the queue that they notify must exist first.
+        waiting = new EverywhereQueue(timers, lease.ping().dividedBy(4), this::isEverywhere, this::want, notifier);
+        pings = new Pings(transport, members, timers, lease.ping(), applied::get, this::newsLater, this::answered);
         position = new AppliedNews(transport, members, pings, applied::get, loop, this::learned);
-        waiting = new EverywhereQueue(timers, lease.ping().dividedBy(4), this::isEverywhere, position::want, notifier);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
         between = lease.ping();
@@ -149,9 +150,8 @@ public final class Liveness implements AutoCloseable {
             Executor loop,
             Executor notifier) {
         Liveness liveness = new Liveness(transport, log, members, announcer, lease, timers, loop, notifier);
-        loop.execute(() -> {
-            liveness.keepLooking();
-        });
+        liveness.started = true;
+        loop.execute(liveness::keepLooking);
         return liveness;
     }
 
@@ -185,9 +185,17 @@ public final class Liveness implements AutoCloseable {
         return pause;
     }
 
+    private void want(long index) {
+        position.want(index);
+    }
+
+    private void newsLater() {
+        loop.execute(this::news);
+    }
+
     private void news() {
         waiting.check();
-        if (!closed) {
+        if (started && !closed) {
             judge();
         }
     }

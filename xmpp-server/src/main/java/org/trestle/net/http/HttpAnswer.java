@@ -34,9 +34,12 @@ public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[]
         return of(status, type, content.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Says in a line of text what is wrong. */
+    /** Explains a refusal in a line of text. Status 503 also tells the client when to retry (RFC 9110 10.2.3). */
     public static HttpAnswer refusal(HttpResponseStatus status, String why) {
-        return of(status, "text/plain; charset=utf-8", why + "\n");
+        HttpAnswer answer = of(status, "text/plain; charset=utf-8", why + "\n");
+        return status.equals(HttpResponseStatus.SERVICE_UNAVAILABLE)
+                ? answer.with(HttpHeaderNames.RETRY_AFTER, "2")
+                : answer;
     }
 
     public static HttpAnswer empty(HttpResponseStatus status) {

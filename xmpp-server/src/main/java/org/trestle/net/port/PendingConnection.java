@@ -5,9 +5,11 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
+import org.trestle.net.admission.Handshake;
 import org.trestle.net.port.PortCounters.End;
 
 /** A connection that has not shown yet whose it is: it counts against limits, and its time is limited. */
@@ -86,6 +88,14 @@ final class PendingConnection {
         peer = client;
         server = destination;
         return true;
+    }
+
+    /** Requests a slot for the TLS handshake. The stage completes on the connection's loop, with false if it is refused. */
+    CompletionStage<Boolean> admitTls() {
+        Handshake handshake = parts.limits().gate().begin(peer, channel.eventLoop(), false);
+        handshake.attachTo(channel);
+        ticket.progress();
+        return handshake.admitted().whenComplete((granted, failure) -> ticket.progress());
     }
 
     /** Ends it, because of this; what follows from that is not counted again. */

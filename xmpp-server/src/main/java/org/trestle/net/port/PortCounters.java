@@ -18,6 +18,8 @@ public final class PortCounters {
         TOO_SLOW,
         /** The client offers protocols in TLS, and none of ours (RFC 7301 3.2). */
         NO_PROTOCOL,
+        /** The node had no capacity for another TLS handshake. */
+        OVERLOADED,
         /** TLS failed. */
         TLS_FAILED,
         /** A PROXY header was due and did not come, or is none. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ReportedAddress;
+import org.trestle.net.admission.TlsRefusal;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.port.PortCounters.End;
 import org.trestle.turn.net.ProxyHeader;
@@ -130,6 +131,27 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             connection.end(End.NO_PROTOCOL.word(), Unpooled.wrappedBuffer(NO_APPLICATION_PROTOCOL));
             return;
         }
+        phase = Phase.HANDING_OVER;
+        ctx.channel().config().setAutoRead(false);
+        connection
+                .admitTls()
+                .thenAccept(granted -> {
+                    if (!granted) {
+                        phase = Phase.OVER;
+                        connection.end(End.OVERLOADED.word(), TlsRefusal.alert());
+                    } else if (ctx.channel().isActive()) {
+                        ctx.channel().config().setAutoRead(true);
+                        startTls(ctx, service);
+                    }
+                })
+                .exceptionally(failure -> {
+                    exceptionCaught(ctx, failure);
+                    return null;
+                });
+    }
+
+    private void startTls(ChannelHandlerContext ctx, PortService service) {
+        SharedPort.Parts parts = connection.parts();
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         BufferGuard guard = BufferGuard.of(ctx.channel());

@@ -83,14 +83,15 @@ public final class SharedPort {
                 new PortServices(settings.services()),
                 settings.proxies(),
                 limits,
-                new Admission(limits.undecided(), limits.undecidedPerAddress(), arrivals),
+                new Admission(limits.undecided(), limits.undecidedPerAddress(), arrivals, limits.gate()),
                 arrivals,
                 new PortCounters(settings.services()));
         ChannelGroup undecided = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         ChannelFuture bound = new ServerBootstrap()
                 .group(group)
                 .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, 1024)
+                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTls;
 import org.trestle.net.ServerKeys;
 import org.trestle.net.ServerTls;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.http.CrossOrigin;
 import org.trestle.net.http.HttpEvent;
@@ -55,6 +56,7 @@ public final class WebService {
     private final EventLoopGroup loops;
     private final BufferBudgets buffers;
     private final Desk desk;
+    private final HandshakeGate gate;
     private final HttpServer server;
     private final HttpServer plain;
     private final List<SharedPort> ports = new ArrayList<>();
@@ -89,13 +91,15 @@ public final class WebService {
             JoinRoute join,
             OtherNodes others,
             HttpRoute challenges,
-            PageFiles pages) {}
+            PageFiles pages,
+            HandshakeGate gate) {}
 
     public WebService(Parts parts) throws ConsoleException {
         this.config = parts.config();
         this.web = parts.web();
         this.loops = parts.loops();
         this.buffers = parts.buffers();
+        this.gate = parts.gate();
         this.desk = new Desk(config.console());
         this.server = new HttpServer(
                 new HttpServer.Settings(routes(parts, desk), tls(parts), this::isProxy, HttpLimits.DEFAULT));
@@ -183,7 +187,7 @@ public final class WebService {
                 List.of(served),
                 option,
                 new SharedPort.Proxies(address -> false, this::isProxy),
-                SharedLimits.DEFAULT,
+                SharedLimits.DEFAULT.withGate(gate),
                 buffers);
         for (InetAddress address :
                 Listening.of(List.of(config.listen().address())).addresses()) {

@@ -1,5 +1,6 @@
 package org.trestle.node.web;
 
+import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -25,7 +26,12 @@ public final class XmppWebSocket implements HttpRoute {
     public XmppWebSocket(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) {
         this.socket = new WebSocket("xmpp", 2 * unauthenticated, 2 * stanza, (request, link) -> {
             WebStreams now = streams.get();
-            return now == null ? null : now.webSocket(link.channel(), client(request), link::known);
+            ChannelHandler frames = now == null ? null : now.webSocket(link.channel(), client(request), link::known);
+            if (frames != null) {
+                // XMPP limits the connection from here on, by the client's address instead of that of a proxy.
+                link.ticket().authenticated();
+            }
+            return frames;
         });
     }
 

@@ -63,7 +63,9 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
             int unauthenticatedPerAddress,
             int clients,
             int components,
-            int sessionsPerUser) {}
+            int sessionsPerUser,
+            int anonymousSessionsPerAddress,
+            List<Network> reservedNetworks) {}
 
     public static XmppConfig read(Options options) throws ConfigurationException {
         return new XmppConfig(
@@ -95,7 +97,10 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
                 options.count(LIMITS + "unauthenticated-per-address", 1, MANY),
                 options.count(LIMITS + "clients", 1, MANY),
                 options.count(LIMITS + "components", 1, MANY),
-                options.count(LIMITS + "sessions-per-user", 1, MANY));
+                options.count(LIMITS + "sessions-per-user", 1, MANY),
+                options.count(LIMITS + "anonymous-sessions-per-address", 1, MANY),
+                options.list(
+                        LIMITS + "reserved-networks", "a list of networks, such as [\"10.1.0.0/16\"]", Network::of));
     }
 
     private static AttemptLimits attempts(Options options) throws ConfigurationException {

@@ -18,6 +18,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.server.XmppSettings;
+import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.ComponentSettings;
@@ -93,7 +94,7 @@ public final class XmppOptions {
                 clients,
                 components,
                 List::of,
-                sessions(),
+                sessions().withCapacity(SessionCapacity.ofThisNode(limits.anonymousSessionsPerAddress())),
                 services,
                 logins,
                 version());

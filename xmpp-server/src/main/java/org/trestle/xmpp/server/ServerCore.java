@@ -185,7 +185,8 @@ final class ServerCore {
                 heir,
                 priorities,
                 memory);
-        sessions = new Sessions(cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features);
+        sessions = new Sessions(
+                cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features, parts.registry());
         components = new Components(cluster, names, endpoints, unbinds, context);
         evacuation = new Evacuation(
                 cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), heir);

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.ClientSettings;
@@ -65,5 +66,22 @@ public record XmppSettings(
     public XmppSettings {
         clients = List.copyOf(clients);
         components = List.copyOf(components);
+    }
+
+    /** Returns these settings with the gate that all ports of the node share. */
+    public XmppSettings withGate(HandshakeGate gate) {
+        ClientSettings gated = new ClientSettings(client.tlsRequired(), client.saslAttempts(), client.limits(), gate);
+        return new XmppSettings(
+                clients,
+                components,
+                gated,
+                component,
+                clientTls,
+                componentTls,
+                domains,
+                limits,
+                services,
+                logins,
+                version);
     }
 }

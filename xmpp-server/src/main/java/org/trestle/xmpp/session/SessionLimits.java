@@ -18,6 +18,7 @@ import java.time.Duration;
  * @param answer how long it may take to answer that
  * @param management of sessions that have their stanzas acknowledged
  * @param memory the limits of all endpoints of the node together
+ * @param capacity how many sessions the node admits
  */
 public record SessionLimits(
         int maxSessions,
@@ -29,7 +30,8 @@ public record SessionLimits(
         Duration idle,
         Duration answer,
         ManagementLimits management,
-        MemoryLimits memory) {
+        MemoryLimits memory,
+        SessionCapacity capacity) {
 
     /** What a node uses when nothing is configured. */
     public static final SessionLimits DEFAULT = new SessionLimits(
@@ -76,7 +78,13 @@ public record SessionLimits(
                 idle,
                 answer,
                 management,
-                MemoryLimits.DEFAULT);
+                MemoryLimits.DEFAULT,
+ SessionCapacity.DEFAULT);
+    }
+
+    public SessionLimits withCapacity(SessionCapacity other) {
+        return new SessionLimits(
+                maxSessions, maxDirected, excess, presences, hold, slowReader, idle, answer, management, memory, other);
     }
 
     public SessionLimits {

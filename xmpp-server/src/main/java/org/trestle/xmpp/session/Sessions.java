@@ -1,5 +1,6 @@
 package org.trestle.xmpp.session;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -53,6 +55,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final Subscription subscription;
     private final Subscription ofAccounts;
     private final SessionSettings settings;
+    private final SessionAdmission admission;
+    private final TaskMonitor reservations;
     private final ResourceClaims claims;
     private final ResumptionHistory past;
     private final Returning returning;
@@ -69,7 +73,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
             Endpoints endpoints,
             PendingUnbinds unbinds,
             SessionContext context,
-            StreamFeatures features) {
+            StreamFeatures features,
+            MeterRegistry registry) {
+        this.admission = new SessionAdmission(context.limits().capacity(), registry);
+        this.reservations = new TaskMonitor("reserved-addresses", registry);
         this.cluster = cluster;
         this.mechanisms = mechanisms;
         this.domains = domains;
@@ -192,6 +199,23 @@ public final class Sessions implements StreamHost, AutoCloseable {
 
     @Override
     public CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
+        Priority priority = priorityOf(account);
+        if (priority != Priority.RESERVED) {
+            return admission.inTurn(stream.loop(), () -> claim(stream, account, resource, priority));
+        }
+        if (stream.peer().getAddress() != null && accepting()) {
+            reservations.watch(ReservedAddresses.record(
+                    cluster.tables(), account, stream.peer().getAddress()));
+        }
+        return admission.immediately(() -> claim(stream, account, resource, priority));
+    }
+
+    private CompletionStage<BindResult> claim(
+            XmppStream stream, BareJid account, @Nullable String resource, Priority priority) {
+        StanzaError full = admission.refusal(priority, stream.peer());
+        if (full != null) {
+            return CompletableFuture.completedFuture(claims.refused(full));
+        }
         if (!accepting()) {
             return CompletableFuture.completedFuture(claims.refused(StanzaError.of(
                     StanzaError.Condition.RESOURCE_CONSTRAINT,
@@ -204,6 +228,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     void begun(ClientSession session) {
         endpoints.add(session);
         count.incrementAndGet();
+        admission.opened(session.id(), session.priority(), session.stream().peer());
     }
 
     @Override
@@ -224,8 +249,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
         if (elsewhere != null
                 && isOf(BareJid.of(elsewhere.account()), account)
                 && (elsewhere.waiting() || !elsewhere.node().equals(cluster.self()))) {
-            return accepting()
-                    ? returning.resume(stream, elsewhere, handled)
+            return accepting() && (local != null || admission.admitsResumption(priorityOf(account)))
+                    ? admission.immediately(() -> returning.resume(stream, elsewhere, handled))
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (local != null && elsewhere != null) {
@@ -271,6 +296,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     void left(ClientSession session) {
         endpoints.remove(session);
         count.decrementAndGet();
+        admission.closed(session.id());
     }
 
     /** Called once by each session, on its loop. */

@@ -213,6 +213,7 @@ final class CarriedStream implements XmppStream {
     /** Takes nothing more until the stage is complete, then hands its result over on the loop, and goes on. */
     <T> void await(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> then) {
         carrier.hold();
+        protocol.awaits(stage);
         stage.whenComplete((value, error) -> tasks.run(() -> {
             then.accept(value, error);
             carrier.goOn();

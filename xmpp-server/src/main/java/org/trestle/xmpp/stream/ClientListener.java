@@ -9,6 +9,8 @@ import java.util.function.Supplier;
 import org.trestle.net.Admission;
 import org.trestle.net.TlsOrPlain;
 import org.trestle.net.Transports;
+import org.trestle.net.admission.Handshake;
+import org.trestle.net.admission.HandshakeGate;
 
 /**
  * The port of clients (5222): plain XMPP that starts TLS (RFC 6120 5), or TLS from the first byte (XEP-0368), whichever the
@@ -40,7 +42,21 @@ public final class ClientListener {
     }
 
     static StreamServer.Connections connections(ClientSettings settings, StreamHost host) {
-        return (connection, ticket, tls, counters) -> pipeline(connection, ticket, tls, counters, settings, host);
+        return new StreamServer.Connections() {
+            @Override
+            public CarriedStream open(
+                    StreamServer.Connection connection,
+                    Admission.Ticket ticket,
+                    TlsStart tls,
+                    StreamCounters counters) {
+                return pipeline(connection, ticket, tls, counters, settings, host);
+            }
+
+            @Override
+            public HandshakeGate gate() {
+                return settings.gate();
+            }
+        };
     }
 
     private static CarriedStream pipeline(
@@ -51,9 +67,8 @@ public final class ClientListener {
             ClientSettings settings,
             StreamHost host) {
         ChannelPipeline pipeline = connection.channel().pipeline();
-        if (!connection.begun()) {
-            pipeline.addLast(new TlsOrPlain(() -> tls.handler(null), plain -> {}));
-        }
+        LoginAdmission admission =
+                new LoginAdmission(settings.gate(), ticket, Handshake.detachFrom(connection.channel()));
         StreamHandler handler = new StreamHandler(
                 connection.peer(),
                 settings.limits(),
@@ -61,7 +76,11 @@ public final class ClientListener {
                 ticket,
                 tls,
                 host.logins(),
-                stream -> new ClientProtocol(stream, host, settings));
+                stream -> new ClientProtocol(stream, host, settings, admission));
+        if (!connection.begun()) {
+            pipeline.addLast(new DirectTlsAdmission(() -> admission.request(handler.stream(), false)));
+            pipeline.addLast(new TlsOrPlain(() -> tls.handler(null), plain -> {}));
+        }
         pipeline.addLast(handler);
         return handler.stream();
     }

@@ -2,6 +2,7 @@ package org.trestle.xmpp.stream;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
@@ -32,6 +33,7 @@ final class ClientProtocol implements Protocol {
     private final CarriedStream stream;
     private final StreamHost host;
     private final ClientSettings settings;
+    private final LoginAdmission admission;
     private final Sasl sasl;
     private final Acknowledgements acknowledgements;
     private final StrangerRequests strangers;
@@ -47,7 +49,8 @@ final class ClientProtocol implements Protocol {
 
     private StanzaReader reader = StanzaReader.ofClient(null);
 
-    ClientProtocol(CarriedStream stream, StreamHost host, ClientSettings settings) {
+    ClientProtocol(CarriedStream stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+        this.admission = admission;
         this.stream = stream;
         this.host = host;
         this.settings = settings;
@@ -58,6 +61,15 @@ final class ClientProtocol implements Protocol {
 
     @Override
     public void header(StartTag tag) {
+        admission.whenAdmitted(stream, () -> admittedHeader(tag));
+    }
+
+    @Override
+    public void awaits(CompletionStage<?> work) {
+        admission.awaits(work);
+    }
+
+    private void admittedHeader(StartTag tag) {
         if (!host.accepting()) {
             stream.drop(); // See mayResume.
             return;
@@ -252,6 +264,7 @@ final class ClientProtocol implements Protocol {
     private void bindDone(Iq iq, @Nullable BindResult result) {
         if (result instanceof BindResult.Bound bound) {
             state = State.BOUND;
+            admission.established();
             host.logins().admitted(stream.peer(), bound.jid().toString(), stream.secured());
             stream.open(bound.listener(), () -> {
                 host.welcome(bound.jid()).forEach(stream::answer);
@@ -290,6 +303,7 @@ final class ClientProtocol implements Protocol {
     private void resumeDone(String previous, @Nullable ResumeResult result) {
         if (result instanceof ResumeResult.Resumed resumed) {
             state = State.BOUND;
+            admission.established();
             stream.open(resumed.listener(), () -> acknowledgements.resumed(previous, resumed.handled()));
         } else if (result instanceof ResumeResult.Failed failed) {
             acknowledgements.failed(failed.condition(), failed.handled());
@@ -330,5 +344,11 @@ final class ClientProtocol implements Protocol {
     @Override
     public void over() {
         sasl.over();
+        admission.finish();
+        StreamListener session = stream.listener();
+        StreamManagement management = session == null ? null : session.management();
+        if (management != null && management.isEnabled() && !stream.endedByPeer()) {
+            admission.expectResumption(stream);
+        }
     }
 }

@@ -1,13 +1,21 @@
 package org.trestle.xmpp.stream;
 
+import org.trestle.net.admission.HandshakeGate;
+
 /**
  * How clients are served.
  *
  * @param tlsRequired whether a client must have TLS before it authenticates; false only for loopback and tests
  * @param saslAttempts failed authentications of one connection until it is closed (RFC 6120 6.4.5)
+ * @param gate admits the handshakes of all ports of the node
  */
-public record ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
+public record ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
     public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
+
+    /** Admits every handshake at once. */
+    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
+        this(tlsRequired, saslAttempts, limits, HandshakeGate.unlimited());
+    }
 
     public ClientSettings {
         if (saslAttempts < 1) {

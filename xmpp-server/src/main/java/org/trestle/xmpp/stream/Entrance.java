@@ -9,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.Admission;
 import org.trestle.net.Tally;
+import org.trestle.net.admission.HandshakeGate;
 
 /** One way in for streams, such as a port: who is let in, the streams that are open, and what is counted. Any thread. */
 public final class Entrance {
@@ -19,8 +20,8 @@ public final class Entrance {
     private final Set<CarriedStream> open = ConcurrentHashMap.newKeySet();
     private final Admission admission;
 
-    Entrance(StreamLimits limits) {
-        this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals);
+    Entrance(StreamLimits limits, HandshakeGate gate) {
+        this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
     }
 
     /** How connections were let in. */

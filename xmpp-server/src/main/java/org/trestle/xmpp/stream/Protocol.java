@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
@@ -24,4 +25,7 @@ interface Protocol {
 
     /** The stream is over. Called once. */
     default void over() {}
+
+    /** The stream reads nothing until {@code work} has completed. */
+    default void awaits(CompletionStage<?> work) {}
 }

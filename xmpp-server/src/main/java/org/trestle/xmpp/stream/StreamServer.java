@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
 import org.trestle.net.SwitchableListener;
 import org.trestle.net.Transports;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferGuard;
 
 /**
@@ -32,6 +34,11 @@ public final class StreamServer {
     /** What one kind of stream puts into the pipeline of a connection that was let in. */
     interface Connections {
         CarriedStream open(Connection connection, Admission.Ticket ticket, TlsStart tls, StreamCounters counters);
+
+        /** The gate of client streams; null for call bridges, whose port is reserved for them. */
+        default @Nullable HandshakeGate gate() {
+            return null;
+        }
     }
 
     /**
@@ -66,7 +73,8 @@ public final class StreamServer {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(group)
                 .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, 1024)
+                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -75,6 +83,10 @@ public final class StreamServer {
                     @Override
                     protected void initChannel(Channel listening) {
                         listening.pipeline().addLast(new AcceptGuard(initializer.entrance.arrivals()));
+                        HandshakeGate gate = connections.gate();
+                        if (gate != null) {
+                            listening.pipeline().addLast(new EarlyRefusal(gate));
+                        }
                     }
                 })
                 .childHandler(initializer);
@@ -103,7 +115,8 @@ public final class StreamServer {
         private final Connections connections;
 
         Initializer(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
-            this.entrance = new Entrance(limits);
+            this.entrance =
+                    new Entrance(limits, Objects.requireNonNullElseGet(connections.gate(), HandshakeGate::unlimited));
             this.limits = limits;
             this.tls = tls;
             this.connections = connections;
@@ -118,6 +131,9 @@ public final class StreamServer {
             Channel channel = connection.channel();
             Admission.Ticket ticket = entrance.admit(connection.peer(), channel::close);
             if (ticket == null) {
+                if (connections.gate() != null) {
+                    channel.writeAndFlush(EarlyRefusal.stream());
+                }
                 channel.close();
                 return;
             }

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
+import org.trestle.net.admission.Handshake;
 
 /** Clients that come by HTTP, under limits of their own, which are those of one port. Any thread. */
 public final class WebStreams {
@@ -31,7 +32,7 @@ public final class WebStreams {
         this.loops = loops;
         this.settings = settings;
         this.host = host;
-        this.entrance = new Entrance(settings.limits());
+        this.entrance = new Entrance(settings.limits(), settings.gate());
     }
 
     public Entrance entrance() {
@@ -65,6 +66,12 @@ public final class WebStreams {
      * @return what takes its frames; null when a limit is reached or this node accepts no clients
      */
     public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable known) {
+        Handshake tls = Handshake.detachFrom(channel);
+        if (tls != null) {
+            channel.closeFuture().addListener(closed -> tls.finish());
+        } else if (settings.gate().refuses(client.address(), client.isSecured())) {
+            return null;
+        }
         Admission.Ticket ticket = accepting ? entrance.admit(client.address(), channel::close) : null;
         if (ticket == null) {
             return null;
@@ -75,14 +82,15 @@ public final class WebStreams {
                 entrance,
                 ticket,
                 known,
-                stream -> new ClientProtocol(stream, host, settings(client)));
+                stream -> new ClientProtocol(
+                        stream, host, settings(client), new LoginAdmission(settings.gate(), ticket, tls)));
     }
 
     /**
      * Serves a client that has no WebSocket, one request at a time (XEP-0124).
      *
      * @param gone completes when the client will not hear the answer
-     * @return the content of the answer, which may come much later; never fails
+     * @return the content of the answer, which may come much later; fails with {@link OverloadedException} if a new session is refused
      */
     public CompletionStage<byte[]> bosh(byte[] content, WebClient client, CompletableFuture<Void> gone) {
         BoshBody body = BoshBody.read(content);
@@ -91,8 +99,11 @@ public final class WebStreams {
         }
         String sid = body.attribute("sid");
         BoshStream session = sid == null ? begin(body, client) : sessions.get(sid);
+        if (session == null && sid == null) {
+            return CompletableFuture.failedFuture(new OverloadedException());
+        }
         if (session == null || (session.security().isSecured() && !client.isSecured())) {
-            return CompletableFuture.completedFuture(BoshText.end(sid == null ? "policy-violation" : "item-not-found"));
+            return CompletableFuture.completedFuture(BoshText.end("item-not-found"));
         }
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         session.onLoop(() -> session.request(new BoshWindow.Call(body, answer, gone)));
@@ -109,6 +120,9 @@ public final class WebStreams {
 
     /** Null when a limit is reached. */
     private @Nullable BoshStream begin(BoshBody first, WebClient client) {
+        if (settings.gate().refuses(client.address(), client.isSecured())) {
+            return null;
+        }
         String sid = StreamText.newId();
         Admission.Ticket ticket = entrance.admit(client.address(), () -> displace(sid));
         if (ticket == null) {
@@ -120,7 +134,8 @@ public final class WebStreams {
                 first,
                 settings.limits(),
                 entrance,
-                stream -> new ClientProtocol(stream, host, settings(client)));
+                stream -> new ClientProtocol(
+                        stream, host, settings(client), new LoginAdmission(settings.gate(), ticket, null)));
         sessions.put(sid, session);
         session.onLoop(session::begin);
         return session;
@@ -137,6 +152,15 @@ public final class WebStreams {
     private ClientSettings settings(WebClient client) {
         return settings.tlsRequired() || client.address().getAddress().isLoopbackAddress()
                 ? settings
-                : new ClientSettings(true, settings.saslAttempts(), settings.limits());
+                : new ClientSettings(true, settings.saslAttempts(), settings.limits(), settings.gate());
+    }
+
+    /** The node has no capacity for a new BOSH session at the moment. */
+    public static final class OverloadedException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private OverloadedException() {
+            super("this node is overloaded; retry later or use another node", null, false, false);
+        }
     }
 }

@@ -389,15 +389,18 @@ final class Peer {
         return answer;
     }
 
-    /** Another connection of the account of this peer, which asks to go on with its session. */
-    ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
+    /** Starts {@link #resume} without waiting for the result. */
+    CompletableFuture<ResumeResult> resuming(TestCluster.Node node, Peer fresh, String id, int count) {
         Connection stream = fresh.new Connection();
         BareJid account = (BareJid) jid.bare();
         fresh.jid = jid;
-        ResumeResult result = CompletableFuture.supplyAsync(
-                        () -> node.core.sessions().resume(stream, account, id, count), fresh.loop)
-                .thenCompose(stage -> stage)
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return CompletableFuture.supplyAsync(() -> node.core.sessions().resume(stream, account, id, count), fresh.loop)
+                .thenCompose(stage -> stage);
+    }
+
+    /** Another connection of the account of this peer, which asks to go on with its session. */
+    ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
+        ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (result instanceof ResumeResult.Resumed resumed) {
             fresh.listener = resumed.listener();
         }

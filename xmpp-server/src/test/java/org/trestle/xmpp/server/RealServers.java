@@ -20,6 +20,7 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.ComponentSettings;
@@ -72,6 +73,10 @@ abstract class RealServers {
         return 2;
     }
 
+    HandshakeGate gate() {
+        return HandshakeGate.unlimited();
+    }
+
     /** How people log in. */
     SaslMechanisms mechanisms() {
         return new Trusting();
@@ -85,7 +90,7 @@ abstract class RealServers {
         XmppSettings settings = new XmppSettings(
                 clients,
                 List.of(new InetSocketAddress("127.0.0.1", 0)),
-                new ClientSettings(false, 3, StreamLimits.DEFAULT),
+                new ClientSettings(false, 3, StreamLimits.DEFAULT, gate()),
                 ComponentSettings.DEFAULT,
                 () -> {
                     throw new IllegalStateException("no TLS here");

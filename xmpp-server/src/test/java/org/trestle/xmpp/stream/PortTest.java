@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLException;
@@ -38,6 +39,9 @@ import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.net.Admission;
 import org.trestle.net.ServerTls;
 import org.trestle.net.Transports;
+import org.trestle.net.admission.BusyGate;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.StreamCounters.Event;
@@ -246,25 +250,48 @@ final class PortTest {
 
     @Test
     void oneAddressHasOnlySoManyUnauthenticatedConnections() throws Exception {
-        ClientSettings settings =
-                new ClientSettings(false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)));
+        HandshakeGate stoppedClock = new HandshakeGate(
+                new HandshakeLimits(10, 10, 10, 10), address -> false, () -> 0, new SimpleMeterRegistry());
+        ClientSettings settings = new ClientSettings(
+                false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)), stoppedClock);
         try (WireClient one = client(settings)) {
             one.send(WireClient.OPEN).until("</stream:features>");
-            try (WireClient two = again();
-                    WireClient three = again()) {
-                two.send(WireClient.OPEN).until("</stream:features>");
-                three.login("juliet", "balcony");
-                assertEquals("", one.rest(), "the oldest has made room");
-                assertEquals(1, clients().entrance().arrivals().total(Admission.Event.DISPLACED));
-                try (WireClient four = again()) {
-                    four.send(WireClient.OPEN).until("</stream:features>");
-                    assertEquals(
-                            1,
-                            clients().entrance().arrivals().total(Admission.Event.DISPLACED),
-                            "who is known counts no more");
-                    two.send("<presence/>").until("<not-authorized");
+            try (WireClient idle = again()) {
+                awaitArrivals(2);
+                try (WireClient three = again()) {
+                    three.send(WireClient.OPEN).until("</stream:features>");
+                    assertEquals("", idle.rest(), "the idle connection has made room");
+                    try (WireClient four = again()) {
+                        assertTrue(four.rest().contains("<resource-constraint"), "handshakes in progress are kept");
+                    }
+                    assertEquals(1, clients().entrance().arrivals().total(Admission.Event.DISPLACED));
                 }
             }
+        }
+    }
+
+    private void awaitArrivals(int count) throws Exception {
+        while (clients().entrance().arrivals().total(Admission.Event.CONNECTED) < count) {
+            GROUP.submit(() -> {}).get();
+        }
+    }
+
+    @Test
+    void directTlsIsRefusedWithAnAlertOrWaitsForItsTurn() throws Exception {
+        BusyGate busy = new BusyGate();
+        try (WireClient refused = client(new ClientSettings(true, 3, StreamLimits.DEFAULT, busy.gate))) {
+            awaitArrivals(1);
+            busy.fill(GROUP.next());
+            SSLException alert = assertThrows(SSLException.class, () -> refused.startTls("xmpp-client"));
+            assertTrue(alert.getMessage().contains("internal_error"), alert.getMessage());
+        }
+        busy.emptyQueue();
+        try (WireClient queued = again()) {
+            FutureTask<String> tls = new FutureTask<>(() -> queued.startTls("xmpp-client"));
+            new Thread(tls, "queued client").start();
+            busy.admitWhenQueued();
+            assertEquals("TLSv1.3", tls.get());
+            queued.login("juliet", "balcony");
         }
     }
 
@@ -275,7 +302,7 @@ final class PortTest {
         try (WireClient one = client(settings)) {
             one.login("juliet", "balcony");
             try (WireClient two = again()) {
-                assertEquals("", two.rest());
+                assertTrue(two.rest().contains("<resource-constraint"));
             }
             assertEquals(1, clients().entrance().arrivals().total(Admission.Event.REFUSED_FULL));
             assertEquals(1, clients().entrance().connections());

@@ -7,6 +7,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +40,13 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private static final Step[] STEPS = Step.values();
-
     private final String user;
     private final SslContext tls;
     private final Map<String, byte[]> salted;
     private final Consumer<LoginAttempt> whenDone;
     private final long started = System.nanoTime();
-    private Step step = Step.PLAIN_FEATURES;
+    private final Iterator<Step> steps = EnumSet.allOf(Step.class).iterator();
+    private Step step = steps.next();
     private String received = "";
     private @Nullable ScramClient scram;
     private @Nullable ChannelHandlerContext context;
@@ -121,7 +122,7 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
             }
         }
         received = "";
-        step = STEPS[step.ordinal() + 1];
+        step = steps.next();
     }
 
     private ScramClient scram() {

@@ -1,0 +1,323 @@
+package org.trestle.net.admission;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.Subscriber;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
+
+/**
+ * Admits a bounded number of handshakes at a time, queues a bounded number, and refuses the rest before any expensive work is done.
+ * An admitted handshake is never interrupted. Thread-safe.
+ *
+ * <p>Two limits pace the admissions. Only a few handshakes start per turn of the event loops, so established connections and
+ * admitted handshakes are served first when the processors are the bottleneck. Slots bound the handshakes in progress when something
+ * else is, such as key derivation or the replicated log. A slot {@linkplain SlotLease expires} while the node waits for the peer, so slow peers cannot hold
+ * the slots.
+ */
+public final class HandshakeGate {
+    private static final long SWEEP_MILLIS = 50;
+
+    /** Which queue is served first, in rotation. The lower preferences keep a share and cannot starve. */
+    private static final List<Preference> ROTATION = List.of(
+            Preference.RESERVED,
+            Preference.RETURNING,
+            Preference.RESERVED,
+            Preference.RETURNING,
+            Preference.RESERVED,
+            Preference.NEW);
+
+    private final HandshakeLimits limits;
+    private final Predicate<InetAddress> reserved;
+    private final LongSupplier nanos;
+    private final PendingConnections pending;
+    private final ReturningAddresses returning;
+    private final Counter refused;
+
+    private final Object lock = new Object();
+    private final Map<Preference, HandshakeQueue> queues = new EnumMap<>(Preference.class);
+
+    private final SlotLease lease;
+
+    /** Slots that expire, oldest first. */
+    private final Set<Handshake> leased = new LinkedHashSet<>();
+
+    /** Slots that are occupied until the node has completed some work. */
+    private int working;
+
+    /** Handshakes whose event loop has not completed a turn since they were admitted. */
+    private int starting;
+
+    private int queued;
+    private int rotation;
+    private boolean sweeping;
+
+    /** @param reserved whether an address belongs to an operator or to infrastructure; must not block */
+    public HandshakeGate(
+            HandshakeLimits limits, Predicate<InetAddress> reserved, LongSupplier nanos, MeterRegistry registry) {
+        this.limits = limits;
+        this.reserved = reserved;
+        this.nanos = nanos;
+        this.lease = new SlotLease(nanos.getAsLong());
+        this.pending = new PendingConnections(limits.pending(), nanos, registry);
+        this.returning = new ReturningAddresses(limits.pending(), nanos);
+        for (Preference preference : Preference.values()) {
+            queues.put(preference, new HandshakeQueue(limits.queued()));
+        }
+        this.refused = Budget.observe(
+                Resource.HANDSHAKES, this::used, () -> (long) limits.slots() + limits.queued(), registry);
+    }
+
+    /** Returns a gate that admits every handshake at once, for ports that have no node-wide limits. */
+    public static HandshakeGate unlimited() {
+        int many = Integer.MAX_VALUE;
+        return new HandshakeGate(
+                new HandshakeLimits(many, many, 0, many),
+                address -> false,
+                System::nanoTime,
+                new SimpleMeterRegistry());
+    }
+
+    /** The connections of this node that have no session yet. */
+    public PendingConnections pending() {
+        return pending;
+    }
+
+    public boolean isReserved(InetSocketAddress peer) {
+        return peer.getAddress() != null && reserved.test(peer.getAddress());
+    }
+
+    /** Prefers handshakes from this address for a while, because a resumable session has lost its connection from there. */
+    public void expectReturn(InetSocketAddress peer) {
+        returning.add(Subscriber.of(peer));
+    }
+
+    /**
+     * Returns true, and counts a refusal, if a handshake from this address would be refused now. This lets a transport refuse before
+     * it allocates anything for the connection.
+     */
+    public boolean refuses(InetSocketAddress peer, boolean tlsCompleted) {
+        synchronized (lock) {
+            if (queued == 0) {
+                return false;
+            }
+        }
+        String address = Subscriber.of(peer);
+        HandshakeQueue queue = queue(preference(peer, address, tlsCompleted));
+        synchronized (lock) {
+            if (queue.hasRoom(address)) {
+                return false;
+            }
+        }
+        refused.increment();
+        return true;
+    }
+
+    /**
+     * Requests a slot. The caller must wait for {@link Handshake#admitted} and must call {@link Handshake#finish}.
+     *
+     * @param loop the connection's event loop, on which this must be called
+     * @param tlsCompleted whether the client has completed TLS, so that a refusal would waste that work
+     */
+    public Handshake begin(InetSocketAddress peer, ScheduledExecutorService loop, boolean tlsCompleted) {
+        String address = Subscriber.of(peer);
+        Handshake handshake = new Handshake(this, address, preference(peer, address, tlsCompleted), loop);
+        boolean admitted;
+        synchronized (lock) {
+            long now = nanos.getAsLong();
+            admitted = queued == 0 && hasSlot(now);
+            if (admitted) {
+                takeSlot(handshake, now);
+            } else if (queue(handshake.preference).hasRoom(address)) {
+                enqueue(handshake, now);
+                return handshake;
+            }
+        }
+        if (admitted) {
+            start(handshake);
+        } else {
+            refuse(handshake);
+        }
+        return handshake;
+    }
+
+    private Preference preference(InetSocketAddress peer, String address, boolean tlsCompleted) {
+        if (isReserved(peer)) {
+            return Preference.RESERVED;
+        }
+        return tlsCompleted || returning.contains(address) ? Preference.RETURNING : Preference.NEW;
+    }
+
+    private HandshakeQueue queue(Preference preference) {
+        return Objects.requireNonNull(queues.get(preference));
+    }
+
+    private void enqueue(Handshake handshake, long now) {
+        handshake.since = now;
+        queue(handshake.preference).add(handshake);
+        queued++;
+        if (!sweeping) {
+            sweeping = true;
+            sweepLater(handshake.loop);
+        }
+    }
+
+    private boolean hasSlot(long now) {
+        expireLeases(now);
+        return starting < limits.perTurn() && leased.size() + working < limits.slots();
+    }
+
+    private void expireLeases(long now) {
+        for (Iterator<Handshake> oldest = leased.iterator(); oldest.hasNext(); ) {
+            if (now - oldest.next().since < lease.nanos(now)) {
+                return;
+            }
+            oldest.remove();
+        }
+    }
+
+    private void takeSlot(Handshake handshake, long now) {
+        handshake.since = now;
+        leased.add(handshake);
+        starting++;
+    }
+
+    private void start(Handshake handshake) {
+        // Unlike a plain task, a scheduled one runs only after the loop has polled its connections again.
+        handshake.loop.schedule(this::turnCompleted, 0, TimeUnit.NANOSECONDS);
+        handshake.admitted.complete(true);
+    }
+
+    private void refuse(Handshake handshake) {
+        refused.increment();
+        handshake.admitted.complete(false);
+    }
+
+    private void turnCompleted() {
+        synchronized (lock) {
+            starting--;
+        }
+        admitWaiting();
+    }
+
+    void serverWorks(Handshake handshake, CompletionStage<?> work) {
+        synchronized (lock) {
+            leased.remove(handshake);
+            working++;
+        }
+        work.whenComplete((result, failure) -> {
+            synchronized (lock) {
+                working--;
+            }
+            admitWaiting();
+        });
+    }
+
+    void succeeded(Handshake handshake) {
+        synchronized (lock) {
+            long now = nanos.getAsLong();
+            lease.loginCompleted(now, now - handshake.since);
+        }
+        finish(handshake);
+    }
+
+    void finish(Handshake handshake) {
+        synchronized (lock) {
+            if (queue(handshake.preference).remove(handshake)) {
+                queued--;
+            }
+            if (!leased.remove(handshake)) {
+                return;
+            }
+        }
+        admitWaiting();
+    }
+
+    private void admitWaiting() {
+        for (Handshake next = takeNext(); next != null; next = takeNext()) {
+            Handshake handshake = next;
+            onLoop(handshake, () -> start(handshake));
+        }
+    }
+
+    private @Nullable Handshake takeNext() {
+        synchronized (lock) {
+            if (queued == 0) {
+                return null;
+            }
+            long now = nanos.getAsLong();
+            if (!hasSlot(now)) {
+                return null;
+            }
+            rotation = (rotation + 1) % ROTATION.size();
+            Handshake next = queue(ROTATION.get(rotation)).oldest();
+            for (Iterator<HandshakeQueue> others = queues.values().iterator(); next == null; ) {
+                next = others.next().oldest();
+            }
+            queue(next.preference).remove(next);
+            queued--;
+            takeSlot(next, now);
+            return next;
+        }
+    }
+
+    private void sweepLater(ScheduledExecutorService loop) {
+        loop.schedule(() -> sweep(loop), SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Runs while handshakes are queued: reassigns expired slots, and refuses the handshakes that have waited too long. */
+    private void sweep(ScheduledExecutorService loop) {
+        admitWaiting();
+        List<Handshake> late = new ArrayList<>();
+        synchronized (lock) {
+            long deadline = nanos.getAsLong() - HandshakeLimits.MAX_WAIT.toNanos();
+            for (HandshakeQueue queue : queues.values()) {
+                for (Handshake next = queue.oldest();
+                        next != null && next.since - deadline <= 0;
+                        next = queue.oldest()) {
+                    queue.remove(next);
+                    queued--;
+                    late.add(next);
+                }
+            }
+            sweeping = queued > 0;
+            if (sweeping) {
+                sweepLater(loop);
+            }
+        }
+        late.forEach(handshake -> onLoop(handshake, () -> refuse(handshake)));
+    }
+
+    private static void onLoop(Handshake handshake, Runnable task) {
+        try {
+            handshake.loop.execute(task);
+        } catch (RejectedExecutionException stopping) {
+            // The node is stopping, and the loop closes its connections.
+        }
+    }
+
+    private long used() {
+        synchronized (lock) {
+            expireLeases(nanos.getAsLong());
+            return (long) leased.size() + working + queued;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package org.trestle.net.admission;
+
+import java.time.Duration;
+import org.trestle.cluster.budget.NodeMemory;
+
+/**
+ * The limits of a {@link HandshakeGate}.
+ *
+ * @param slots handshakes that may be in progress at once
+ * @param perTurn handshakes that may start before the event loops have served their other connections again
+ * @param queued handshakes of each {@link Preference} that may wait for a slot
+ * @param pending connections that may be open without a session
+ */
+public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
+    /** How long a handshake may wait for a slot before it is refused. */
+    static final Duration MAX_WAIT = Duration.ofSeconds(2);
+
+    /** The heap that a connection uses during its handshake, without partly received input. */
+    private static final int HEAP_BYTES_PER_CONNECTION = 8 << 10;
+
+    /** The memory outside the heap that the TLS engine uses during a handshake. */
+    private static final int DIRECT_BYTES_PER_CONNECTION = 32 << 10;
+
+    public HandshakeLimits {
+        if (slots < 1 || perTurn < 1 || queued < 0 || pending < 1) {
+            throw new IllegalArgumentException("handshake limits must be positive");
+        }
+    }
+
+    /** Derives the limits from the processors and the memory of this JVM. */
+    public static HandshakeLimits ofThisNode() {
+        int processors = Math.max(2, Runtime.getRuntime().availableProcessors());
+        int pending = (int) Math.min(
+                50_000,
+                Math.min(
+                        NodeMemory.heapPercent(3) / HEAP_BYTES_PER_CONNECTION,
+                        NodeMemory.directPercent(12) / DIRECT_BYTES_PER_CONNECTION));
+        return new HandshakeLimits(
+                Math.min(256 * processors, pending / 4),
+                4 * processors,
+                Math.min(256 * processors, pending / 4),
+                pending);
+    }
+}

@@ -1,0 +1,44 @@
+package org.trestle.net.admission;
+
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The waiting handshakes of one {@link Preference}, in order of arrival. Guarded by the lock of the gate. */
+final class HandshakeQueue {
+    /** Once the queue is half full, an address may have only this many entries, which leaves the other half to other addresses. */
+    private static final int FAIR_SHARE = 4;
+
+    private final int capacity;
+    private final Set<Handshake> waiting = new LinkedHashSet<>();
+    private final Map<String, Integer> perAddress = new HashMap<>();
+
+    HandshakeQueue(int capacity) {
+        this.capacity = capacity;
+    }
+
+    boolean hasRoom(String address) {
+        return waiting.size() < capacity / 2
+                || (waiting.size() < capacity && perAddress.getOrDefault(address, 0) < FAIR_SHARE);
+    }
+
+    void add(Handshake handshake) {
+        waiting.add(handshake);
+        perAddress.merge(handshake.address, 1, Integer::sum);
+    }
+
+    boolean remove(Handshake handshake) {
+        boolean removed = waiting.remove(handshake);
+        if (removed) {
+            perAddress.computeIfPresent(handshake.address, (address, count) -> count == 1 ? null : count - 1);
+        }
+        return removed;
+    }
+
+    @Nullable
+    Handshake oldest() {
+        return waiting.isEmpty() ? null : waiting.iterator().next();
+    }
+}

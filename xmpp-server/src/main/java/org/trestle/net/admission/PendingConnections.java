@@ -1,0 +1,184 @@
+package org.trestle.net.admission;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Resource;
+
+/**
+ * Limits the connections that have no session yet, per address, per listener and per node. Thread-safe.
+ *
+ * <p>At a limit, a new connection displaces one whose handshake has stalled, or else the oldest one that has not started a handshake.
+ * If all of them are making progress, the new connection is refused, because displacing one would waste the work done for it.
+ */
+public final class PendingConnections {
+    /** How long a connection cannot be displaced after its handshake was queued, admitted or authenticated. */
+    public static final Duration GRACE = Duration.ofSeconds(2);
+
+    private final int limit;
+    private final LongSupplier nanos;
+    private final Counter shed;
+    private final Object lock = new Object();
+    private final Group node = new Group();
+
+    PendingConnections(int limit, LongSupplier nanos, MeterRegistry registry) {
+        this.limit = limit;
+        this.nanos = nanos;
+        this.shed = Budget.observe(Resource.PENDING_CONNECTIONS, this::size, () -> limit, registry);
+    }
+
+    /** Returns the view of one listener, which allows each address this many unauthenticated connections. */
+    public Listener listener(int perAddress) {
+        return new Listener(perAddress);
+    }
+
+    private long size() {
+        synchronized (lock) {
+            return node.size();
+        }
+    }
+
+    /** The connections that one limit applies to. */
+    private static final class Group {
+        /** In order of arrival. */
+        final Set<Connection> idle = new LinkedHashSet<>(4);
+
+        /** In the order in which their grace periods end. */
+        final Set<Connection> started = new LinkedHashSet<>(4);
+
+        int size() {
+            return idle.size() + started.size();
+        }
+
+        boolean remove(Connection connection) {
+            return idle.remove(connection) || started.remove(connection);
+        }
+
+        void moveToStarted(Connection connection) {
+            if (remove(connection)) {
+                started.add(connection);
+            }
+        }
+
+        @Nullable
+        Connection victim(long now, boolean ignoreGrace) {
+            Connection slowest = started.isEmpty() ? null : started.iterator().next();
+            if (slowest != null && now - slowest.progressed >= GRACE.toNanos()) {
+                return slowest;
+            }
+            if (!idle.isEmpty()) {
+                return idle.iterator().next();
+            }
+            return ignoreGrace ? slowest : null;
+        }
+    }
+
+    /** The unauthenticated connections of one listener. */
+    public final class Listener {
+        private final int perAddress;
+        private final Group all = new Group();
+        private final Map<String, Group> byAddress = new HashMap<>();
+
+        private Listener(int perAddress) {
+            this.perAddress = perAddress;
+        }
+
+        /**
+         * Adds a connection, or returns null if there is no room for it.
+         *
+         * @param full whether the listener is at its own limit, so that one of its connections must be displaced
+         * @param reserved whether the connection may displace a handshake in progress of another address
+         * @param displace closes the new connection if it is displaced later; called on any thread
+         */
+        public @Nullable Connection add(String address, boolean full, boolean reserved, Runnable displace) {
+            Connection connection = new Connection(this, address, displace);
+            Connection victim = null;
+            synchronized (lock) {
+                Group same = byAddress.get(address);
+                Group crowded = null;
+                if (same != null && same.size() >= perAddress) {
+                    crowded = same;
+                } else if (full) {
+                    crowded = all;
+                } else if (node.size() >= limit) {
+                    crowded = node;
+                    shed.increment();
+                }
+                if (crowded != null) {
+                    victim = crowded.victim(nanos.getAsLong(), reserved && crowded != same);
+                    if (victim == null) {
+                        return null;
+                    }
+                    victim.remove();
+                }
+                node.idle.add(connection);
+                all.idle.add(connection);
+                byAddress.computeIfAbsent(address, first -> new Group()).idle.add(connection);
+            }
+            if (victim != null) {
+                victim.displace.run();
+            }
+            return connection;
+        }
+    }
+
+    /** One connection without a session. */
+    public final class Connection {
+        private final Listener listener;
+        private final String address;
+        private final Runnable displace;
+        private long progressed;
+
+        private Connection(Listener listener, String address, Runnable displace) {
+            this.listener = listener;
+            this.address = address;
+            this.displace = displace;
+        }
+
+        /** Starts a new {@link #GRACE} period. A peer must not be able to trigger this repeatedly. */
+        public void progress() {
+            synchronized (lock) {
+                progressed = nanos.getAsLong();
+                node.moveToStarted(this);
+                listener.all.moveToStarted(this);
+                Group same = listener.byAddress.get(address);
+                if (same != null) {
+                    same.moveToStarted(this);
+                }
+            }
+        }
+
+        /** Stops counting against the address and the listener. The connection counts against the node until it is removed. */
+        public void authenticated() {
+            synchronized (lock) {
+                if (leaveListener()) {
+                    progress();
+                }
+            }
+        }
+
+        /** Stops counting the connection, because it has a session or is closed. */
+        public void remove() {
+            synchronized (lock) {
+                leaveListener();
+                node.remove(this);
+            }
+        }
+
+        private boolean leaveListener() {
+            boolean present = listener.all.remove(this);
+            if (present) {
+                listener.byAddress.computeIfPresent(
+                        address, (key, same) -> same.remove(this) && same.size() == 0 ? null : same);
+            }
+            return present;
+        }
+    }
+}

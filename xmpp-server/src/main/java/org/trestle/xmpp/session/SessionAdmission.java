@@ -1,0 +1,131 @@
+package org.trestle.xmpp.session;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.Subscriber;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/** Limits the sessions of a node, and lets resumptions go ahead of new bindings. Thread-safe. */
+final class SessionAdmission {
+    private final SessionCapacity capacity;
+    private final Budget sessions;
+    private final Map<String, Integer> anonymousByAddress = new ConcurrentHashMap<>();
+    private final Map<String, String> addressBySession = new ConcurrentHashMap<>();
+
+    private final Object lock = new Object();
+
+    /** Each entry belongs to a connection without a session, so the budget for those bounds this queue. */
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+    private int claiming;
+
+    SessionAdmission(SessionCapacity capacity, MeterRegistry registry) {
+        this.capacity = capacity;
+        this.sessions = new Budget(Resource.SESSIONS, capacity.sessions(), registry);
+    }
+
+    /** Returns why a new session is refused, or null if there is room for it. */
+    @Nullable
+    StanzaError refusal(Priority priority, InetSocketAddress peer) {
+        if (!sessions.admits(1, priority)) {
+            sessions.recordRefusal();
+            return retryLater("this node has no room for another session; retry later or use another node");
+        }
+        if (priority == Priority.ANONYMOUS
+                && anonymousByAddress.getOrDefault(Subscriber.of(peer), 0) >= capacity.anonymousPerAddress()) {
+            sessions.recordRefusal();
+            return retryLater("there are too many anonymous sessions from your address; retry later");
+        }
+        return null;
+    }
+
+    private static StanzaError retryLater(String text) {
+        return StanzaError.of(StanzaError.Condition.RESOURCE_CONSTRAINT, text);
+    }
+
+    /** Returns whether a session may move here from another node. It may use half of what the next priority has in addition. */
+    boolean admitsResumption(Priority priority) {
+        Priority next = priority == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
+        if (sessions.used() < (priority.shareOf(sessions.limit()) + next.shareOf(sessions.limit())) / 2) {
+            return true;
+        }
+        sessions.recordRefusal();
+        return false;
+    }
+
+    void opened(String session, Priority priority, InetSocketAddress peer) {
+        sessions.acquire(1);
+        if (priority == Priority.ANONYMOUS) {
+            String address = Subscriber.of(peer);
+            if (addressBySession.putIfAbsent(session, address) == null) {
+                anonymousByAddress.merge(address, 1, Integer::sum);
+            }
+        }
+    }
+
+    void closed(String session) {
+        sessions.release(1);
+        String address = addressBySession.remove(session);
+        if (address != null) {
+            anonymousByAddress.computeIfPresent(address, (same, count) -> count == 1 ? null : count - 1);
+        }
+    }
+
+    /** Starts a resumption or a reserved binding at once. It delays the new bindings while it is in progress. */
+    <T> CompletionStage<T> immediately(Supplier<CompletionStage<T>> claim) {
+        synchronized (lock) {
+            claiming++;
+        }
+        return run(claim);
+    }
+
+    /** Starts a new binding now if few claims are in progress, or else later on {@code loop}. */
+    <T> CompletionStage<T> inTurn(Executor loop, Supplier<CompletionStage<T>> claim) {
+        synchronized (lock) {
+            if (claiming >= capacity.concurrentClaims()) {
+                CompletableFuture<Void> turn = new CompletableFuture<>();
+                waiting.add(() -> turn.complete(null));
+                return turn.thenComposeAsync(due -> run(claim), loop);
+            }
+            claiming++;
+        }
+        return run(claim);
+    }
+
+    private <T> CompletionStage<T> run(Supplier<CompletionStage<T>> claim) {
+        CompletionStage<T> result;
+        try {
+            result = claim.get();
+        } catch (RuntimeException failure) {
+            finished();
+            throw failure;
+        }
+        result.whenComplete((value, failure) -> finished());
+        return result;
+    }
+
+    private void finished() {
+        Runnable next;
+        synchronized (lock) {
+            next = claiming <= capacity.concurrentClaims() ? waiting.poll() : null;
+            if (next == null) {
+                claiming--;
+            }
+        }
+        if (next != null) {
+            next.run();
+        }
+    }
+}
