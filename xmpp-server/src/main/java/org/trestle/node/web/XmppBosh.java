@@ -53,8 +53,10 @@ public record XmppBosh(Supplier<@Nullable WebStreams> streams, int unauthenticat
                         HttpResponseStatus.SERVICE_UNAVAILABLE, "this node takes nobody now; try another one"))
                 : now.bosh(request.content(), XmppWebSocket.client(request), request.gone())
                         .handle((body, overloaded) -> overloaded == null
- ? HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body)
- : HttpAnswer.refusal(HttpResponseStatus.SERVICE_UNAVAILABLE, "this node is overloaded; retry later or use another node"));
+                                ? HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body)
+                                : HttpAnswer.refusal(
+                                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                                        "this node is overloaded; retry later or use another node"));
     }
 
     /** A proxy can ask for 404, the legacy form of {@code item-not-found} (XEP-0124 17.1), in order to try the next node. */

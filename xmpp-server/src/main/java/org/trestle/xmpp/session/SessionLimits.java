@@ -79,7 +79,7 @@ public record SessionLimits(
                 answer,
                 management,
                 MemoryLimits.DEFAULT,
- SessionCapacity.DEFAULT);
+                SessionCapacity.DEFAULT);
     }
 
     public SessionLimits withCapacity(SessionCapacity other) {

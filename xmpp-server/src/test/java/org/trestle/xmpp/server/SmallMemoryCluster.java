@@ -16,6 +16,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ManagementLimits;
 import org.trestle.xmpp.session.MemoryLimits;
+import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.ResumeResult;
@@ -52,7 +53,8 @@ abstract class SmallMemoryCluster {
                                 never,
                                 never,
                                 usual.management(),
-                                MEMORY))
+                                MEMORY,
+                                SessionCapacity.DEFAULT))
                 .withHeirs();
     }
 

@@ -52,13 +52,12 @@ public final class MucFeature implements Feature {
         book.limits(new RoomLimits(cluster.tables(), book, quota));
         RoomWriter writer = new RoomWriter(cluster.tables(), quota);
         RoomCleanup cleanup = new RoomCleanup(site, book, ledger, writer);
-        RoomVoice voice = new RoomVoice(
-                book, context.site().endpoints(), context.route(), new RoomPace(timers::nanos, Runnable::run));
+        RoomPace deliveries = new RoomPace(timers::nanos, Runnable::run);
+        RoomVoice voice = new RoomVoice(book, context.site().endpoints(), context.route(), deliveries);
         RoomWork work = new RoomWork(
                 cluster.tables(),
                 switchboard,
                 new RoomPace(timers::nanos, cluster.tables()::together),
-                timers,
                 writer,
                 new RoomBacklog(site.registry()));
         RoomNames names = new RoomNames(cluster.tables());
@@ -69,6 +68,7 @@ public final class MucFeature implements Feature {
         RoomRequests requests = new RoomRequests(
                 book,
                 work,
+                new JoinScheduler(book, deliveries, timers, context.site().registry()),
                 entry,
                 new RoomTalk(book, switchboard),
                 new RoomForms(new VoiceRequests(powers), registration),

@@ -24,7 +24,7 @@ final class RoomPace {
 
     private static final long LONG_AGO = TimeUnit.HOURS.toNanos(1);
 
-    /** When hundreds enter at once, others on their loop have their turn in between, and other nodes hear of this one. */
+    /** After this time the remaining tasks are scheduled again, so that the loop reads and writes its connections in between. */
     private static final long SLICE = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** So many share what a turn costs: to wait for more would save little, and slow down who waits for his own words. */
@@ -152,7 +152,7 @@ final class RoomPace {
             long until = nanos.getAsLong() + SLICE;
             while (once()) {
                 if (nanos.getAsLong() - until > 0 && !waiting.isEmpty()) {
-                    loop.execute(this);
+                    loop.schedule(this, 0, TimeUnit.NANOSECONDS);
                     return;
                 }
             }

@@ -27,12 +27,6 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** What comes to the address of a service, a room, or somebody in it. On the sender's loop. */
 final class RoomRequests {
-    /** Milliseconds between the moments at which people enter a crowd: who enters costs the more, the more have to be told. */
-    private static final int ARRIVALS = 100;
-
-    private static final int ARRIVALS_OF_HUGE = 250;
-    private static final int HUGE = 200;
-
     /** With these somebody's server or client says that he is not there any more (XEP-0045 18.2). */
     private static final Set<Condition> GONE = EnumSet.of(
             Condition.GONE,
@@ -46,6 +40,7 @@ final class RoomRequests {
 
     private final RoomBook book;
     private final RoomWork work;
+    private final JoinScheduler joins;
     private final RoomEntry entry;
     private final RoomTalk talk;
     private final RoomForms forms;
@@ -56,6 +51,7 @@ final class RoomRequests {
     RoomRequests(
             RoomBook book,
             RoomWork work,
+            JoinScheduler joins,
             RoomEntry entry,
             RoomTalk talk,
             RoomForms forms,
@@ -64,6 +60,7 @@ final class RoomRequests {
             Timers timers) {
         this.book = book;
         this.work = work;
+        this.joins = joins;
         this.entry = entry;
         this.talk = talk;
         this.forms = forms;
@@ -157,9 +154,8 @@ final class RoomRequests {
         LiveRoom live = book.at(as.bareJid());
         RoomWork.Decision decision =
                 () -> entry.available(book.at(as.bareJid()), presence, sender.id(), as.resource(), now());
-        if (live.isCrowd() && live.with(sender.id()) == null) {
-            int period = live.occupants().size() < HUGE ? ARRIVALS : ARRIVALS_OF_HUGE;
-            work.changeWithOthers(presence, sender, period, decision, () -> {});
+        if (live.with(sender.id()) == null || presence.child("x", Muc.NAMESPACE) != null) {
+            work.join(presence, sender, as.bareJid(), joins, decision);
         } else {
             work.change(presence, sender, decision, () -> {});
         }

@@ -5,14 +5,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.session.Unwritten;
@@ -46,25 +45,17 @@ final class RoomWork {
     private final Tables tables;
     private final Switchboard switchboard;
     private final RoomPace pace;
-    private final Timers timers;
     private final RoomWriter writer;
     private final RoomBacklog backlog;
     private final Map<String, CompletableFuture<Void>> turns = new ConcurrentHashMap<>();
     private final AtomicInteger underWay = new AtomicInteger();
 
-    RoomWork(
-            Tables tables,
-            Switchboard switchboard,
-            RoomPace pace,
-            Timers timers,
-            RoomWriter writer,
-            RoomBacklog backlog) {
+    RoomWork(Tables tables, Switchboard switchboard, RoomPace pace, RoomWriter writer, RoomBacklog backlog) {
         this.writer = writer;
         this.backlog = backlog;
         this.tables = tables;
         this.switchboard = switchboard;
         this.pace = pace;
-        this.timers = timers;
     }
 
     /** Refuses a stanza if too many are waiting already. */
@@ -77,26 +68,20 @@ final class RoomWork {
         inTurn(stanza, sender, decision, done, this::attemptNow);
     }
 
-    /**
-     * The same together with whoever else comes at this time, on any node: each entry of the log wakes all nodes several times.
-     *
-     * @param period milliseconds between the moments at which this is done
-     */
-    void changeWithOthers(Stanza stanza, Endpoint sender, int period, Decision decision, Runnable done) {
-        inTurn(stanza, sender, decision, done, (arrived, by, enters, entered, over) -> {
-            long wait = period - timers.now().toEpochMilli() % period;
-            sender.loop()
-                    .schedule(
-                            () -> {
-                                if (by.isClosed()) {
-                                    over.complete(null); // nobody would take him out again
-                                } else {
-                                    attemptNow(arrived, by, enters, entered, over);
-                                }
-                            },
-                            wait,
-                            TimeUnit.MILLISECONDS);
-        });
+    /** Like {@link #change}, for a request to join a room, which must be admitted first. */
+    void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
+        inTurn(
+                stanza,
+                sender,
+                decision,
+                () -> {},
+                (arrived, by, enters, entered, over) -> joins.schedule(
+                        room,
+                        arrived,
+                        by,
+                        over,
+                        () -> attemptNow(arrived, by, enters, entered, over),
+                        refused -> refuse(arrived, by, refused)));
     }
 
     /**
