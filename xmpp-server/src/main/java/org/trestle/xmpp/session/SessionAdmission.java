@@ -22,7 +22,7 @@ final class SessionAdmission {
     private final SessionCapacity capacity;
     private final Budget sessions;
     private final Map<String, Integer> anonymousByAddress = new ConcurrentHashMap<>();
-    private final Map<String, String> addressBySession = new ConcurrentHashMap<>();
+    private final Map<ClientSession, String> addressBySession = new ConcurrentHashMap<>();
 
     private final Object lock = new Object();
 
@@ -65,17 +65,17 @@ final class SessionAdmission {
         return false;
     }
 
-    void opened(String session, Priority priority, InetSocketAddress peer) {
+    void opened(ClientSession session) {
         sessions.acquire(1);
-        if (priority == Priority.ANONYMOUS) {
-            String address = Subscriber.of(peer);
+        if (session.priority() == Priority.ANONYMOUS) {
+            String address = Subscriber.of(session.stream().peer());
             if (addressBySession.putIfAbsent(session, address) == null) {
                 anonymousByAddress.merge(address, 1, Integer::sum);
             }
         }
     }
 
-    void closed(String session) {
+    void closed(ClientSession session) {
         sessions.release(1);
         String address = addressBySession.remove(session);
         if (address != null) {

@@ -228,7 +228,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     void begun(ClientSession session) {
         endpoints.add(session);
         count.incrementAndGet();
-        admission.opened(session.id(), session.priority(), session.stream().peer());
+        admission.opened(session);
     }
 
     @Override
@@ -296,7 +296,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     void left(ClientSession session) {
         endpoints.remove(session);
         count.decrementAndGet();
-        admission.closed(session.id());
+        admission.closed(session);
     }
 
     /** Called once by each session, on its loop. */

@@ -129,7 +129,8 @@ final class RoomsTest {
                 each.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(room + "/" + each.jid.local())));
             }
             cluster.settle();
-            cluster.timers.advance(java.time.Duration.ofMillis(1));
+            // The cleanup may still be pausing after the previous round.
+            cluster.timers.advance(java.time.Duration.ofSeconds(1));
             cluster.settle();
             assertEquals(null, cluster.node(2).tables.get("rooms", room.toString()), "round " + round);
         }

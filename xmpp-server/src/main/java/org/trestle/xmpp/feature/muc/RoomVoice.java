@@ -2,9 +2,7 @@ package org.trestle.xmpp.feature.muc;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
@@ -158,8 +156,9 @@ final class RoomVoice {
         When when = live.isCrowd() ? When.WITH_OTHERS : When.NOW;
         if (delivery.isTold(who)) {
             List<Stanza> all = new ArrayList<>();
-            for (Occupant other : live.names()) {
-                if (!other.nick().equals(who.nick())
+            for (Occupant other : live.occupants()) {
+                if (other.first()
+                        && !other.nick().equals(who.nick())
                         && live.shows(other)
                         && rules.sees(live.address(), who.jid(), other.jid())) {
                     all.add(seen(live, room, other, who));
@@ -324,7 +323,8 @@ final class RoomVoice {
         boolean open = room != null && room.config().open();
         FullJid from = live.of(who.nick());
         Element id = room == null ? null : OccupantIds.element(room.idOf(who.jid()));
-        Map<List<Boolean>, Payload> made = new LinkedHashMap<>();
+        // The payloads for the occupant itself, for those who may see its JID, and for all others.
+        @Nullable Payload[] made = new Payload[3];
         RoomRules rules = book.rules(live);
         return to -> {
             boolean own = to.nick().equals(who.nick());
@@ -332,7 +332,9 @@ final class RoomVoice {
                 return null;
             }
             boolean named = open || own || to.role() == Role.MODERATOR;
-            Payload payload = made.computeIfAbsent(List.of(own, named), which -> {
+            int variant = own ? 0 : named ? 1 : 2;
+            Payload payload = made[variant];
+            if (payload == null) {
                 List<Integer> all = new ArrayList<>(codes);
                 if (own) {
                     all.add(110);
@@ -344,8 +346,9 @@ final class RoomVoice {
                 if (own) {
                     added.addAll(rules.ownPresence(who));
                 }
-                return Muc.with(content, added.toArray(Element[]::new));
-            });
+                payload = Muc.with(content, added.toArray(Element[]::new));
+                made[variant] = payload;
+            }
             return new Presence(type, to.jid(), from, null, null, payload);
         };
     }
