@@ -2,7 +2,6 @@ package org.trestle.xmpp.session;
 
 import io.netty.channel.EventLoop;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +41,6 @@ public abstract class Endpoint implements Source, StreamListener {
     /** What {@link #audience} of a component begins with; no session has it in its identity. */
     public static final String COMPONENT_AUDIENCE = "@";
 
-    /** A departure from a room of up to this size is always delivered. */
-    private static final int SMALL_DEPARTURE_BYTES = 4096;
-
     private static final StreamError OUT_OF_MEMORY = StreamError.of(
             StreamError.Condition.RESOURCE_CONSTRAINT,
             "the server is short of memory, and too much is queued for this session; connect again");
@@ -59,9 +55,10 @@ public abstract class Endpoint implements Source, StreamListener {
     private final KeepAlive keepAlive;
     private final EndpointMemory memory;
     private final QueueAdmission admission;
+    private final Outbox outbox;
     private final PendingRequests pending;
     private volatile XmppStream stream;
-    private @Nullable CsiQueue queue;
+
     private volatile boolean closed;
     private volatile boolean parting;
 
@@ -75,6 +72,7 @@ public abstract class Endpoint implements Source, StreamListener {
         this.backpressure = new Backpressure(this, context);
         this.memory = new EndpointMemory(this, loop, context.memory());
         this.admission = new QueueAdmission(this, memory, congestion, context);
+        this.outbox = new Outbox(this, admission, congestion, context);
         this.pending = new PendingRequests(this, context.memory().routing());
         this.keepAlive = new KeepAlive(context.limits(), context.nanos());
         this.stream = stream;
@@ -197,8 +195,8 @@ public abstract class Endpoint implements Source, StreamListener {
     }
 
     /**
-     * Writes a stanza; {@code source} is stopped when the stream does not take more afterwards. What this server says itself
-     * (no source) is never left out: when there is no room for it the stream ends.
+     * Writes a stanza, and pauses {@code source} if the peer falls behind. The server's own stanzas, which have no source, are never
+     * omitted: the stream ends when there is no room for one.
      */
     public final Delivery deliver(Stanza stanza, @Nullable Source source) {
         return deliver(stanza, source, false);
@@ -215,23 +213,7 @@ public abstract class Endpoint implements Source, StreamListener {
      * @param sender null for the server's own stanzas
      */
     public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy, @Nullable Priority sender) {
-        if (closed || parting) {
-            return Delivery.CLOSED;
-        }
-        boolean refusable = sender != null && isRefusable(stanza, sender);
-        if (sender != null && refusable && !admission.admits(stanza, sender)) {
-            context.meters().full();
-            return Delivery.REFUSED;
-        }
-        CsiQueue waiting = queue;
-        if (waiting != null) {
-            if (!admission.isUnderPressure() && waiting.keeps(stanza)) {
-                stateChanged();
-                return Delivery.TAKEN;
-            }
-            sendAll(waiting);
-        }
-        return send(stanza, source, copy, refusable);
+        return outbox.deliver(stanza, source, copy, sender);
     }
 
     /**
@@ -240,28 +222,6 @@ public abstract class Endpoint implements Source, StreamListener {
      */
     public static boolean isRefusable(Stanza stanza, Priority sender) {
         return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
-    }
-
-    private Delivery send(Stanza stanza, @Nullable Source source, boolean copy, boolean refusable) {
-        if (closed || parting) {
-            return Delivery.CLOSED;
-        }
-        if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {
-            if (refusable) {
-                return Delivery.REFUSED;
-            }
-            if (source == null) {
-                overrun();
-            }
-            return Delivery.FULL;
-        }
-        if (!write(stanza, source, copy)) {
-            return Delivery.CLOSED;
-        }
-        if (!closed) {
-            congestion.written(source);
-        }
-        return Delivery.TAKEN;
     }
 
     /** Delivers what the log says to all; it stands at this place of it. */
@@ -276,30 +236,8 @@ public abstract class Endpoint implements Source, StreamListener {
      * @param author the real address of the occupant, or null if the stanza must be delivered
      */
     public final void tell(Stanza stanza, long entry, int place, @Nullable Jid author) {
-        boolean omit = author != null
-                && priority != Priority.ANONYMOUS
-                && !admission.isShort()
-                && !isSmallDeparture(stanza)
-                && context.priorities().of(author) == Priority.ANONYMOUS
-                && !admission.admitsFromRoom(stanza);
-        if (omit) {
-            context.meters().omitted();
-        } else {
+        if (author == null || !outbox.omits(stanza, author)) {
             tell(stanza, entry, place);
-        }
-    }
-
-    private static boolean isSmallDeparture(Stanza stanza) {
-        return stanza instanceof Presence presence
-                && presence.type() == Presence.Type.UNAVAILABLE
-                && stanza.footprint() <= SMALL_DEPARTURE_BYTES;
-    }
-
-    private void sendAll(CsiQueue waiting) {
-        List<Stanza> stanzas = waiting.drain();
-        if (!stanzas.isEmpty()) {
-            stateChanged();
-            stanzas.forEach(stanza -> send(stanza, null, false, false));
         }
     }
 
@@ -323,16 +261,12 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** Makes stanzas wait in front of the stream, or no more when null; what has waited is sent. */
     public final void queue(@Nullable CsiQueue other) {
-        CsiQueue before = queue;
-        queue = other;
-        if (before != null) {
-            sendAll(before);
-        }
+        outbox.queue(other);
     }
 
     /** Whether stanzas may wait in front of the stream. */
     public final boolean hasQueue() {
-        return queue != null;
+        return outbox.hasQueue();
     }
 
     @Override
@@ -358,8 +292,7 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
     final void stateChanged() {
-        CsiQueue waiting = queue;
-        memory.state(closed ? 0 : stateBytes() + (waiting == null ? 0 : waiting.footprint()));
+        memory.state(closed ? 0 : stateBytes() + outbox.queuedBytes());
     }
 
     /** Starts to charge the buffers of the current stream. On the loop. */
@@ -568,7 +501,7 @@ public abstract class Endpoint implements Source, StreamListener {
             closed = true;
             congestion.letGo();
             backpressure.clear();
-            queue = null;
+            outbox.queue(null);
             stateChanged();
             gone();
         }

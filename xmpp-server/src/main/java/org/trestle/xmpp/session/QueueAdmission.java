@@ -19,6 +19,12 @@ final class QueueAdmission {
     private static final int ACCOUNT_CEILING = 110;
     private static final int RESERVED_CEILING = 125;
 
+    /** The ceilings of anonymous sessions and accounts are lower by this much once their peer has stopped reading. */
+    private static final int SLOW_PEER_MARGIN = 10;
+
+    /** A stanza of up to this size for a peer that keeps up is admitted up to the highest ceiling, so a burst does not affect it. */
+    private static final int SMALL_STANZA_BYTES = 8 * 1024;
+
     // Fractions of the endpoint's queue limit.
     private static final int UNTRACKED_DIVISOR = 64;
     private static final int ONE_SENDER_DIVISOR = 4;
@@ -52,11 +58,15 @@ final class QueueAdmission {
 
     /** Returns whether a stanza that nobody can be asked to send again still fits. */
     boolean admitsMandatory(Stanza stanza) {
-        int ceiling = isKeepingUp() || endpoint.priority() == Priority.RESERVED
-                ? RESERVED_CEILING
-                : endpoint.priority() == Priority.ACCOUNT ? ACCOUNT_CEILING : ANONYMOUS_CEILING;
-        int size = stanza.footprint();
-        return isBelow(node.heap(), size, ceiling) && isBelow(node.output(), size, ceiling);
+        if (isKeepingUp() || endpoint.priority() == Priority.RESERVED) {
+            return isBelow(stanza.footprint(), RESERVED_CEILING);
+        }
+        int ceiling = endpoint.priority() == Priority.ACCOUNT ? ACCOUNT_CEILING : ANONYMOUS_CEILING;
+        return isBelow(stanza.footprint(), congestion.isSlow() ? ceiling - SLOW_PEER_MARGIN : ceiling);
+    }
+
+    private boolean isBelow(int size, int percent) {
+        return isBelow(node.heap(), size, percent) && isBelow(node.output(), size, percent);
     }
 
     private static boolean isBelow(Budget budget, int size, int percent) {
@@ -76,7 +86,10 @@ final class QueueAdmission {
                 ? memory.behindBytes() + size <= MemoryLimits.SMALL_BACKLOG_BYTES && !memory.isStalled()
                 : isKeepingUp();
         Priority priority = reserved ? Priority.RESERVED : lower(sender, endpoint.priority());
-        if (!budgetsAdmit(size, priority)) {
+        boolean fits = (reserved && size <= SMALL_STANZA_BYTES)
+                ? isBelow(size, RESERVED_CEILING)
+                : budgetsAdmit(size, priority);
+        if (!fits) {
             return false;
         }
         if (!reserved && endpoint.priority() != Priority.RESERVED && !ownerAdmits(size, priority)) {

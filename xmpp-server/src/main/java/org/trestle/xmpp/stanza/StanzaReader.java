@@ -22,12 +22,15 @@ public final class StanzaReader {
     private static final StanzaError NO_CHILD =
             StanzaError.of(StanzaError.Condition.BAD_REQUEST, "an iq of type get or set needs an element in it");
 
+    /** No language tag is longer. A longer value in a stream header is ignored, since it would be kept and added to every stanza. */
+    private static final int MAX_STREAM_LANG_CHARS = 64;
+
     private final boolean ofComponent;
     private final @Nullable String lang;
 
     private StanzaReader(boolean ofComponent, @Nullable String lang) {
         this.ofComponent = ofComponent;
-        this.lang = lang;
+        this.lang = lang == null || lang.length() > MAX_STREAM_LANG_CHARS ? null : lang;
     }
 
     /**

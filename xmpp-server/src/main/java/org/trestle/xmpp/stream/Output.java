@@ -22,7 +22,7 @@ final class Output {
     /** For a short stanza; whoever is told much at a time gets a buffer that need not grow. */
     private static final int LEAST_BYTES = 1024;
 
-    /** A stanza of this size is flushed at once, so that sending it to many peers does not buffer it once for each of them. */
+    /** Output of this size is flushed within the turn, so that a fan-out does not buffer it for all peers at the same time. */
     private static final int LARGE_BYTES = 64 * 1024;
 
     private final Supplier<ChannelHandlerContext> connection;
@@ -107,7 +107,7 @@ final class Output {
         }
         context().write(room, promise());
         // A write watch must not hear of a stanza before its sender has recorded it.
-        if (bytes >= LARGE_BYTES && buffers != null && watch == null && !blocked) {
+        if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
         report();

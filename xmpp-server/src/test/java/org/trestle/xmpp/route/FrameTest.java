@@ -2,21 +2,27 @@ package org.trestle.xmpp.route;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaBytes;
 
 final class FrameTest {
     private static final Jid TO = Jid.of("bob@trestle.test/büro");
@@ -30,6 +36,27 @@ final class FrameTest {
             return (Frame.Carried) FrameCodec.decode(frame);
         } finally {
             frame.release();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7, -1})
+    void thePriorityOfTheSenderIsInBitsThatEarlierReleasesIgnore(int number) {
+        Message message = new Message(Message.Type.CHAT, TO, FROM, null, null, Payload.EMPTY);
+        for (Priority sender : List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED)) {
+            Frame.Carried sent = new Frame.Carried(Recipient.ADDRESS, 0, null, "", number, message, sender);
+            ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, sent);
+            try {
+                assertEquals(sent, FrameCodec.decode(frame.duplicate()));
+                // This is how release f69d8dc0 reads the frame.
+                frame.skipBytes(3);
+                assertEquals(TO.toString(), StanzaBytes.text(frame));
+                assertEquals(FROM.toString(), StanzaBytes.text(frame));
+                assertEquals(number, (int) StanzaBytes.number(frame));
+                assertFalse(frame.isReadable());
+            } finally {
+                frame.release();
+            }
         }
     }
 

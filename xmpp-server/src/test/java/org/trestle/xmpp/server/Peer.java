@@ -309,6 +309,15 @@ final class Peer {
         return writable(false);
     }
 
+    /** The stream reports this much unread output. */
+    void reportsOutput(long bytes) throws Exception {
+        on(() -> {
+            assertNotNull(buffers);
+            buffers.directOutput(bytes);
+            return true;
+        });
+    }
+
     /** The connection breaks without a word. */
     Peer breaks() throws Exception {
         on(() -> {

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -185,6 +187,42 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         assertEquals(30, desktop.drained());
         assertTrue(used(0, Resource.SESSION_MEMORY) > MIB / 2);
         assertTrue(isAlive(phone));
+    }
+
+    @Test
+    void aBurstAboveTheLimitDoesNotAffectPeersThatKeepUp() throws Exception {
+        Peer participant = anonymous(0);
+        Peer bob = account(1, "bob");
+        Peer slow = anonymous(0).stopsReading();
+        flood(bob, slow.jid, 1, 100_000);
+        // Another connection's output stands for a fan-out that the shedder has not seen yet.
+        Peer bridge = track(cluster.node(0).component("cb1"));
+        bridge.reportsOutput(MEMORY.output() + MIB);
+
+        bob.chat(participant.jid, "hello");
+        participant.expectMessage("hello");
+        assertNotNull(slow.ended());
+    }
+
+    @Test
+    void aNewStandbyGetsMoreThanOneBatchOfReplicas() throws Exception {
+        Peer bob = account(2, "bob");
+        Map<String, Peer> sessions = new HashMap<>();
+        for (int i = 0; i < 9; i++) {
+            Peer peer = account(0, "user" + i);
+            sessions.put(detach(peer), peer);
+            flood(bob, peer.jid, 3, 200_000);
+        }
+        cluster.kill(cluster.node(1));
+        cluster.declareLost(cluster.node(1));
+        pass(3);
+        assertTrue(used(2, Resource.SESSION_REPLICAS) > 9 * 3 * 200_000);
+
+        cluster.kill(cluster.node(0));
+        cluster.declareLost(cluster.node(0));
+        for (Map.Entry<String, Peer> each : sessions.entrySet()) {
+            assertEquals(3, resume(each.getValue(), 2, each.getKey()).drained());
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ import org.trestle.xmpp.session.MemoryLimits;
 import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stream.ResumeResult;
 
 /** Three replicating nodes with small memory budgets. Every test must leave all budgets at zero once its peers have gone. */
@@ -129,12 +130,14 @@ abstract class SmallMemoryCluster {
     }
 
     void flood(Peer from, Message.Type type, Jid to, int count, int bytes) throws Exception {
-        String body = "x".repeat(bytes);
-        int batch = Math.max(1, 200_000 / (bytes + 256));
+        byte[] body = Peer.body("x".repeat(bytes)).bytes();
+        int batch = Math.max(1, MIB / (bytes + 512));
         for (int i = 1; i <= count; i++) {
-            from.message(type, to.toString(), body);
-            if (i % batch == 0 || i == count) {
+            from.send(new Message(type, to, null, null, null, Payload.of(body)));
+            if (type == Message.Type.GROUPCHAT) {
                 cluster.settleAll();
+            } else if (i % batch == 0 || i == count) {
+                cluster.settle();
             }
         }
     }

@@ -1,9 +1,11 @@
 package org.trestle.xmpp.stanza;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.Unpooled;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -11,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Token;
+import org.trestle.xmpp.xml.Tokenizer;
+import org.trestle.xmpp.xml.XmlLimits;
 
 final class FootprintTest {
     private static Message message(@Nullable Jid to, @Nullable String id) {
@@ -21,6 +26,24 @@ final class FootprintTest {
     void longAttributesAreCounted() {
         assertTrue(message(null, "i".repeat(100_000)).footprint() > 100_000);
         assertTrue(message(Jid.of("a@b/" + "r".repeat(1000)), null).footprint() > 3000);
+    }
+
+    @Test
+    void aHugeLanguageOfTheStreamIsNotAddedToItsStanzas() {
+        Tokenizer tokenizer = new Tokenizer(XmlLimits.AFTER_AUTHENTICATION);
+        tokenizer.append(Unpooled.copiedBuffer("<stream xmlns='jabber:client'><message/>", StandardCharsets.UTF_8));
+        assertInstanceOf(Token.Header.class, tokenizer.next());
+        Token.Child message = assertInstanceOf(Token.Child.class, tokenizer.next());
+
+        assertEquals("de-CH", lang("de-CH", message));
+        assertNull(lang("x".repeat(100_000), message));
+    }
+
+    private static @Nullable String lang(String ofStream, Token.Child message) {
+        return assertInstanceOf(
+                        Reading.Valid.class, StanzaReader.ofClient(ofStream).read(message))
+                .stanza()
+                .lang();
     }
 
     @Test

@@ -38,6 +38,9 @@ final class ServicesPush {
     /** Askers beyond the connected ones that are kept until the next clean-up. */
     private static final int SPARE = 1000;
 
+    /** No service has a longer type, so a request for one is not remembered. */
+    private static final int MAX_TYPE_CHARS = 64;
+
     private final FeatureContext context;
     private final ExternalServices services;
     private final Map<Jid, Asked> askers = new ConcurrentHashMap<>();
@@ -65,7 +68,7 @@ final class ServicesPush {
     void asked(Iq request, @Nullable String type) {
         Jid asker = request.from();
         Jid server = request.to();
-        if (asker == null || server == null) {
+        if (asker == null || server == null || (type != null && type.length() > MAX_TYPE_CHARS)) {
             return;
         }
         if (askers.size() > context.site().endpoints().size() + SPARE) {
