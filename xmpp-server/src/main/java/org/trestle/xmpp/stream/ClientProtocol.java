@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -103,7 +104,7 @@ final class ClientProtocol implements Protocol {
                             "the client wants the domain \"" + asked + "\", which is not served here");
             return StreamError.of(Condition.HOST_UNKNOWN, "this server does not serve the domain in 'to'");
         }
-        if (!stream.secured() && settings.tlsRequired() && !stream.security().canStartTls()) {
+        if (!stream.secured() && tlsRequired() && !stream.security().canStartTls()) {
             host.logins()
                     .refused(
                             stream.peer(),
@@ -145,7 +146,7 @@ final class ClientProtocol implements Protocol {
         }
         if (stream.security().canStartTls()) {
             Element.Builder starttls = Element.of("starttls", Namespaces.TLS);
-            features.add(settings.tlsRequired() ? starttls.child("required").build() : starttls.build());
+            features.add(tlsRequired() ? starttls.child("required").build() : starttls.build());
         }
         if (offer != null) {
             features.addAll(Sasl.features(offer));
@@ -155,10 +156,10 @@ final class ClientProtocol implements Protocol {
     }
 
     private @Nullable SaslOffer offer(@Nullable String domain) {
-        if (account != null || domain == null || (!stream.secured() && settings.tlsRequired())) {
+        if (account != null || domain == null || (!stream.secured() && tlsRequired())) {
             return null;
         }
-        return host.mechanisms().offer(domain, stream.security().sasl(!settings.tlsRequired()));
+        return host.mechanisms().offer(domain, stream.security().sasl(!tlsRequired()));
     }
 
     @Override
@@ -350,5 +351,11 @@ final class ClientProtocol implements Protocol {
         if (management != null && management.isEnabled() && !stream.endedByPeer()) {
             admission.expectResumption(stream);
         }
+    }
+
+    /** Only a client on this host may omit TLS. A load balancer on loopback can relay clients from anywhere. */
+    private boolean tlsRequired() {
+        InetAddress address = stream.peer().getAddress();
+        return settings.tlsRequired() || (address != null && !address.isLoopbackAddress());
     }
 }

@@ -82,8 +82,7 @@ public final class WebStreams {
                 entrance,
                 ticket,
                 known,
-                stream -> new ClientProtocol(
-                        stream, host, settings(client), new LoginAdmission(settings.gate(), ticket, tls)));
+                stream -> new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, tls)));
     }
 
     /**
@@ -134,8 +133,8 @@ public final class WebStreams {
                 first,
                 settings.limits(),
                 entrance,
-                stream -> new ClientProtocol(
-                        stream, host, settings(client), new LoginAdmission(settings.gate(), ticket, null)));
+                stream ->
+                        new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, null)));
         sessions.put(sid, session);
         session.onLoop(session::begin);
         return session;
@@ -146,13 +145,6 @@ public final class WebStreams {
         if (session != null) {
             session.onLoop(session::abort);
         }
-    }
-
-    /** Who needs no TLS needs none from this machine only: proxies speak for others. */
-    private ClientSettings settings(WebClient client) {
-        return settings.tlsRequired() || client.address().getAddress().isLoopbackAddress()
-                ? settings
-                : new ClientSettings(true, settings.saslAttempts(), settings.limits(), settings.gate());
     }
 
     /** The node has no capacity for a new BOSH session at the moment. */
