@@ -16,7 +16,7 @@ public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
     static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
     /** The heap that a connection uses during its handshake, without partly received input. */
-    private static final int HEAP_BYTES_PER_CONNECTION = 8 << 10;
+    private static final int HEAP_BYTES_PER_CONNECTION = 10 << 10;
 
     /** The memory outside the heap that the TLS engine uses during a handshake. */
     private static final int DIRECT_BYTES_PER_CONNECTION = 32 << 10;
