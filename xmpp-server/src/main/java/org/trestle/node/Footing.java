@@ -59,6 +59,7 @@ final class Footing {
         started.add("event loops", () -> finish(loops));
         EventLoop loop = loops.next();
         metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        metrics.config().meterFilter(new MetricDescriptions());
         started.add("metrics", metrics::close);
         Logs.meter(metrics);
         started.add("uncaught exceptions", new UncaughtExceptions(new TaskMonitor("threads", metrics)));
