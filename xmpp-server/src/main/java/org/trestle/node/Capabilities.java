@@ -17,6 +17,7 @@ import org.trestle.node.cluster.ClusterCommands;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Commands;
 import org.trestle.node.console.Verb;
 import org.trestle.node.dns.DnsCommands;
@@ -145,35 +146,34 @@ final class Capabilities {
         return new Commands(verbs);
     }
 
-    /** The commands of a node that is not there: they can say what they are, and none can be run. */
-    @SuppressWarnings("NullAway")
+    /**
+     * Returns the commands for use without a running node: they can be described, but not run. The order must match {@link #of};
+     * {@code CapabilitiesTest} compares the two lists.
+     */
     static Commands described() {
-        return commands(of(new Parts(
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                new SyslogCommands(null, null),
-                () -> "")));
+        List<CommandDefinition<?, ?>> all = new ArrayList<>();
+        all.addAll(XmppCapability.definitions());
+        all.addAll(AlarmCommands.definitions());
+        all.addAll(OutCommands.definitions());
+        all.addAll(PeopleCommands.definitions());
+        all.addAll(WatchCommands.definitions());
+        all.addAll(JournalCommands.definitions());
+        all.addAll(DomainCommands.definitions());
+        all.addAll(CallBridgeCommands.definitions());
+        all.addAll(ClusterCommands.definitions());
+        all.addAll(AccountsCapability.definitions());
+        all.addAll(JitsiCommands.definitions());
+        all.addAll(SshCommands.definitions());
+        all.addAll(PkiCommands.definitions());
+        all.addAll(TurnCapability.definitions());
+        all.addAll(DnsCommands.definitions());
+        all.addAll(ProbeCommands.definitions());
+        all.addAll(BackupCommands.definitions());
+        all.addAll(DrainCommands.definitions());
+        all.addAll(SyslogCommands.definitions());
+        all.addAll(Doctor.definitions());
+        all.addAll(SupportCommands.definitions());
+        return new Commands(
+                all.stream().<Verb<?>>map(CommandDefinition::unbound).toList());
     }
 }

@@ -5,6 +5,7 @@ import java.util.Set;
 import org.trestle.node.alarms.AllAlarms.Seen;
 import org.trestle.node.console.Ages;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
@@ -60,12 +61,16 @@ public final class AlarmCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return List.of(Verb.look(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<AlarmCommands, ?>> definitions() {
+        return List.of(CommandDefinition.look(
                 "xmpp alarms",
                 "",
                 "shows what is wrong now, on all nodes, and what to do",
                 ALARMS,
-                request -> alarms.now()));
+                (commands, request) -> commands.alarms.now()));
     }
 
     @Override

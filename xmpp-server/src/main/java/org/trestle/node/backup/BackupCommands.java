@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Freshness;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Saved;
@@ -55,40 +56,65 @@ public final class BackupCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<BackupCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "backup snapshot",
                         "<name> [--password-file FILE] [--force]",
                         "writes the whole cluster into one sealed file, <name>.bak",
                         Saved.TOLD,
-                        this::snapshot),
-                check(),
-                Verb.change(
+                        BackupCommands::snapshot),
+                checkDefinition(),
+                CommandDefinition.change(
                         "backup rollback",
                         "<backup-file> [--password-file FILE] [--force]",
                         "takes the running cluster back to a backup; without --force it says what that means",
                         Saved.TOLD,
-                        request -> new Rollback(parts.cluster(), parts.snapshots(), parts.guests()).run(request)),
-                Verb.change(
+                        BackupCommands::rollback),
+                CommandDefinition.change(
                         "backup restore",
                         "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data]",
                         "makes a new cluster of a backup; with an address and a token, this node joins it",
                         Restored.TOLD,
-                        request -> new Restore(parts.cluster(), parts.membership(), parts.own())
-                                .run(
-                                        request,
-                                        new Returning(parts.own(), parts.xmpp(), parts.turn(), parts.changes()))));
+                        BackupCommands::restore));
+    }
+
+    private Saved rollback(Request request) throws ConsoleException, IOException {
+        return new Rollback(parts.cluster(), parts.snapshots(), parts.guests()).run(request);
+    }
+
+    private Restored restore(Request request) throws ConsoleException, IOException {
+        return new Restore(parts.cluster(), parts.membership(), parts.own())
+                .run(request, new Returning(parts.own(), parts.xmpp(), parts.turn(), parts.changes()));
     }
 
     /** The one that needs no node. */
     public static Verb<?> check() {
-        return Verb.look(
+        CommandDefinition<BackupCommands, Checked> check = checkDefinition();
+        return new Verb<>(
+                check.words(),
+                check.usage(),
+                check.summary(),
+                check.right(),
+                check.result(),
+                BackupCommands::checkFile);
+    }
+
+    private static CommandDefinition<BackupCommands, Checked> checkDefinition() {
+        return CommandDefinition.look(
                 "backup check",
                 "<backup-file> [--password-file FILE]",
                 "reads a backup to its end, and says what is in it; changes nothing",
                 Checked.FIELDS,
-                request -> new Checked(
-                        BackupFile.open(request).summary(), Runtime.getRuntime().maxMemory()));
+                (commands, request) -> checkFile(request));
+    }
+
+    private static Checked checkFile(Request request) throws ConsoleException, IOException {
+        return new Checked(
+                BackupFile.open(request).summary(), Runtime.getRuntime().maxMemory());
     }
 
     private Saved snapshot(Request request) throws ConsoleException, IOException {

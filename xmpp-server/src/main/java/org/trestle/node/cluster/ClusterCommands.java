@@ -18,6 +18,7 @@ import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
@@ -102,54 +103,64 @@ public final class ClusterCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ClusterCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp cluster status",
                         "[--check]",
                         "shows the cluster as this node sees it; --check: exit code 2 when it has no quorum",
                         ClusterReport.FIELDS,
-                        this::status),
-                Verb.look(
+                        ClusterCommands::status),
+                CommandDefinition.look(
                         "xmpp cluster fingerprint",
                         "",
                         "shows what this node's copy of the state comes to; equal on all nodes",
                         FINGERPRINT,
-                        request -> cluster.fingerprint()),
-                Verb.change(
+                        (commands, request) -> commands.cluster.fingerprint()),
+                CommandDefinition.change(
                         "xmpp cluster enable",
                         "",
                         "allows clustering; initialize and join do so themselves",
-                        request -> enable()),
-                Verb.change(
+                        (commands, request) -> commands.enable()),
+                CommandDefinition.change(
                         "xmpp cluster disable",
                         "[--force]",
                         "leaves the cluster; the node stands alone and serves nobody until \"xmpp enable\"",
-                        this::leave),
-                Verb.change(
-                        "xmpp cluster initialize", "", "makes this node the first one of a cluster", this::initialize),
-                Verb.change(
+                        ClusterCommands::leave),
+                CommandDefinition.change(
+                        "xmpp cluster initialize",
+                        "",
+                        "makes this node the first one of a cluster",
+                        ClusterCommands::initialize),
+                CommandDefinition.change(
                         "xmpp cluster invite",
                         "[--valid MINUTES]",
                         "prints a token with which one node may join",
                         INVITED,
-                        this::invite),
-                Verb.change(
+                        ClusterCommands::invite),
+                CommandDefinition.change(
                         "xmpp cluster join",
                         "<address> [<token>] [--drop-data] [--force]",
                         "joins the cluster of any member; --drop-data gives up what only this node has",
-                        this::join),
-                Verb.change(
+                        ClusterCommands::join),
+                CommandDefinition.change(
                         "xmpp cluster form",
                         "<address>…",
                         "for programs: the new nodes at these addresses become one cluster, or join the one that is there",
-                        this::form),
-                Verb.change(
+                        ClusterCommands::form),
+                CommandDefinition.change(
                         "xmpp cluster remove",
                         "[<node>] [--force]",
                         "this node leaves, or a dead node is removed",
-                        this::remove),
-                Verb.change(
-                        "xmpp cluster trust", "<bundle>", "lets the holders of these certificates join", this::trust));
+                        ClusterCommands::remove),
+                CommandDefinition.change(
+                        "xmpp cluster trust",
+                        "<bundle>",
+                        "lets the holders of these certificates join",
+                        ClusterCommands::trust));
     }
 
     private ClusterReport status(Request request) {

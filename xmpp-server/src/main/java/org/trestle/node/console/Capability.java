@@ -12,7 +12,7 @@ public interface Capability extends AutoCloseable {
     /** For the log. */
     String name();
 
-    /** Its commands, if it has any. Also asked where no node runs, to describe them: this only puts them together. */
+    /** Returns the commands of this capability: its static {@link CommandDefinition}s, bound to their handlers. */
     default List<Verb<?>> verbs() {
         return List.of();
     }

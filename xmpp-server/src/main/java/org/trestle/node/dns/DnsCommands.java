@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import org.trestle.auth.Obstacle;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
@@ -119,49 +120,58 @@ public final class DnsCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<DnsCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "dns",
                         "",
                         "shows this node's DNS resolvers, forward zones and local records",
                         SHOWN,
-                        request -> show()),
-                Verb.look(
+                        (commands, request) -> commands.show()),
+                CommandDefinition.look(
                         "dns expected",
                         "",
                         "prints the DNS records that the domain's zone needs",
                         EXPECTED,
-                        request -> expected()),
-                Verb.look(
+                        (commands, request) -> commands.expected()),
+                CommandDefinition.look(
                         "dns check",
                         "",
                         "queries every resolver of every node and reports wrong or stale records",
                         REPORT,
-                        request -> Await.done(with.check().everywhere(), DnsCheck.PATIENCE)),
-                Verb.look(
+                        (commands, request) -> Await.done(commands.with.check().everywhere(), DnsCheck.PATIENCE)),
+                CommandDefinition.look(
                         "dns lookup",
                         "<a|aaaa|srv> <name>",
                         "resolves a name as this node does; srv lists the targets in an order that clients "
                                 + "might try",
                         RECORDS,
-                        this::lookup),
-                Verb.change("dns flush", "", "clears this node's DNS cache", request -> flush()),
-                Verb.change(
+                        DnsCommands::lookup),
+                CommandDefinition.change(
+                        "dns flush", "", "clears this node's DNS cache", (commands, request) -> commands.flush()),
+                CommandDefinition.change(
                         "dns add forwardzone",
                         DOMAIN_AND_SERVER,
                         "sends queries for a domain to this server; the domain . matches all other names",
-                        request -> zone(request, true)),
-                Verb.change(
+                        (commands, request) -> commands.zone(request, true)),
+                CommandDefinition.change(
                         "dns del forwardzone",
                         DOMAIN_AND_SERVER,
                         "removes a forward zone",
-                        request -> zone(request, false)),
-                Verb.change(
+                        (commands, request) -> commands.zone(request, false)),
+                CommandDefinition.change(
                         "dns add rr",
                         "<record>…",
                         "adds a local record that overrides DNS on this node",
-                        request -> record(request, true)),
-                Verb.change("dns del rr", "<record>…", "removes a local record", request -> record(request, false)));
+                        (commands, request) -> commands.record(request, true)),
+                CommandDefinition.change(
+                        "dns del rr",
+                        "<record>…",
+                        "removes a local record",
+                        (commands, request) -> commands.record(request, false)));
     }
 
     /**

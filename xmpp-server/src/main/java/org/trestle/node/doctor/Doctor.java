@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.Obstacle;
 import org.trestle.cluster.api.Failures;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
@@ -54,12 +55,16 @@ public final class Doctor implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return List.of(Verb.look(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<Doctor, ?>> definitions() {
+        return List.of(CommandDefinition.look(
                 "xmpp doctor",
                 "",
                 "checks that users, call bridges and media can connect, and names causes and remedies",
                 Verdict.TOLD,
-                request -> look()));
+                (doctor, request) -> doctor.look()));
     }
 
     /** Runs the checks. Blocks for at most a few seconds. */

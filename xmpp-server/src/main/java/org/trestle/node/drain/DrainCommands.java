@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.Obstacle;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeWord;
 import org.trestle.node.console.Verb;
@@ -30,26 +31,30 @@ public final class DrainCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<DrainCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "node status",
                         "",
                         "shows who and what is on this node, and whether it is being emptied",
                         NodeReport.FIELDS,
-                        request -> drain.report()),
-                Verb.change(
+                        (commands, request) -> commands.drain.report()),
+                CommandDefinition.change(
                         "node drain",
                         "[<on|off>] [--wait [TIME]] [--force]",
                         "empties this node before it is stopped: others lead, and take its people, call bridges and new calls;"
                                 + " --wait: until it is empty",
                         NodeReport.FIELDS,
-                        this::drain),
-                Verb.change(
+                        DrainCommands::drain),
+                CommandDefinition.change(
                         "node undrain",
                         "",
                         "takes people, call bridges and calls again",
                         NodeReport.FIELDS,
-                        request -> undrain()));
+                        (commands, request) -> commands.undrain()));
     }
 
     private NodeReport drain(Request request) throws ConsoleException {

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -87,26 +88,36 @@ public final class JitsiCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        List<Verb<?>> verbs = new ArrayList<>(List.of(
-                Verb.change(
+        List<Verb<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
+        verbs.addAll(new TokenCommands(cluster).verbs());
+        return verbs;
+    }
+
+    public static List<CommandDefinition<?, ?>> definitions() {
+        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(ownDefinitions());
+        definitions.addAll(TokenCommands.definitions());
+        return definitions;
+    }
+
+    private static List<CommandDefinition<JitsiCommands, ?>> ownDefinitions() {
+        return List.of(
+                CommandDefinition.change(
                         "xmpp jitsi enable",
                         "<domain> [--docker] [--passwords]",
                         "sets up Jitsi Meet for a domain; --docker: with the names of Jitsi's images; --passwords: with accounts, and guests",
                         ENABLED,
-                        this::enable),
-                Verb.change(
+                        JitsiCommands::enable),
+                CommandDefinition.change(
                         "xmpp jitsi disable",
                         "<domain>",
                         "takes that back; the domains and their accounts stay",
-                        this::disable),
-                Verb.look(
+                        JitsiCommands::disable),
+                CommandDefinition.look(
                         "xmpp jitsi status",
                         "",
                         "says which focus and bridges are there, on which node, and what is missing",
                         JitsiReport.ALL,
-                        this::status)));
-        verbs.addAll(new TokenCommands(cluster).verbs());
-        return verbs;
+                        JitsiCommands::status));
     }
 
     private Enabled enable(Request request) throws ConsoleException {

@@ -9,6 +9,7 @@ import org.trestle.auth.Obstacle;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.SecretLine;
@@ -32,17 +33,21 @@ final class TokenCommands {
     }
 
     List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    static List<CommandDefinition<TokenCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp jitsi tokens enable",
                         "<domain> <issuer> [<key-file>] [--guests] [--tenants]",
                         "wants a token (JWT) of who logs in; key: public, a secret, or the address of a key server",
-                        this::enable),
-                Verb.change(
+                        TokenCommands::enable),
+                CommandDefinition.change(
                         "xmpp jitsi tokens disable",
                         "<domain>",
                         "takes that back: everybody logs in without a token",
-                        this::disable));
+                        TokenCommands::disable));
     }
 
     private Done enable(Request request) throws ConsoleException, IOException {

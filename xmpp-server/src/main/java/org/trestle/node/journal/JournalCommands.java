@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeWord;
 import org.trestle.node.console.Verb;
@@ -33,19 +34,23 @@ public final class JournalCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<JournalCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp cluster journal",
                         "[--since TIME] [--limit COUNT]",
                         "shows the history of leaders, lost nodes and call bridge failovers",
                         JournalReport.STORY,
-                        this::story),
-                Verb.look(
+                        JournalCommands::story),
+                CommandDefinition.look(
                         "xmpp cluster elections",
                         "",
                         "shows the leader elections, the latest first",
                         JournalReport.ELECTIONS,
-                        request -> elections()));
+                        (commands, request) -> commands.elections()));
     }
 
     private JournalReport.Story story(Request request) throws ConsoleException {

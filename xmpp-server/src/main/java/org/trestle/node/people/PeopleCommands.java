@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
@@ -26,19 +27,23 @@ public final class PeopleCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<PeopleCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp sessions",
                         "[<part>]",
                         "lists who is connected, on all nodes; part: of a Jid or an address, or a node's name",
                         PeopleReport.SESSIONS,
-                        this::sessions),
-                Verb.look(
+                        PeopleCommands::sessions),
+                CommandDefinition.look(
                         "xmpp refusals",
                         "",
                         "shows who could not log in, on all nodes, and the true cause",
                         PeopleReport.REFUSALS,
-                        this::refusals));
+                        PeopleCommands::refusals));
     }
 
     private PeopleReport.Sessions sessions(Request request) throws ConsoleException {

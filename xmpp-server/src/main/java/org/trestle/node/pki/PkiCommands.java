@@ -10,6 +10,7 @@ import java.util.List;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.trestle.auth.Obstacle;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
@@ -39,7 +40,7 @@ public final class PkiCommands implements Capability {
 
     /** The action of a {@code pki} command. Its PKI exceptions are converted to console errors. */
     private interface Step<R> {
-        R run(Request request) throws PkiException, ConsoleException, IOException;
+        R run(PkiCommands commands, Request request) throws PkiException, ConsoleException, IOException;
     }
 
     @Override
@@ -49,61 +50,67 @@ public final class PkiCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<PkiCommands, ?>> definitions() {
         return List.of(
                 look(
                         "pki list",
                         "",
                         "lists the keys, requests and certificates on this node",
                         FILES,
-                        request -> files.names()),
+                        (commands, request) -> commands.files.names()),
                 change(
                         "pki csr",
                         "<basename> <attribute>…",
                         "creates a key and a certificate signing request: CN:… subjectAltName:a,b O:… OU:… "
                                 + "L:… ST:… C:…",
-                        this::csr),
+                        PkiCommands::csr),
                 change(
                         "pki selfsigned",
                         "<basename> [<attribute>]…",
                         "creates a key and a self-signed certificate",
-                        this::selfSigned),
+                        PkiCommands::selfSigned),
                 look(
                         "pki inspect",
                         "<file>",
                         "shows the contents of a key or certificate file",
                         OBJECTS,
-                        this::inspect),
+                        PkiCommands::inspect),
                 change(
                         "pki unlock",
                         "<key-file> [--password-file FILE]",
                         "removes the password from a key; prompts for it if no password file is given",
-                        this::unlock),
+                        PkiCommands::unlock),
                 look(
                         "pki match",
                         "<key-file> <crt-file>",
                         "checks whether a key belongs to a certificate",
                         Done.TOLD,
-                        this::match),
+                        PkiCommands::match),
                 look(
                         "pki verify",
                         "<crt-file> <crt-bundle> [<root>]",
                         "checks whether a certificate chains to a root",
                         Done.TOLD,
-                        this::verify));
+                        PkiCommands::verify));
     }
 
-    private static Verb<Done> change(String words, String usage, String summary, Step<Done> step) {
-        return Verb.change(words, usage, summary, inWords(step));
+    private static CommandDefinition<PkiCommands, Done> change(
+            String words, String usage, String summary, Step<Done> step) {
+        return CommandDefinition.change(words, usage, summary, inWords(step));
     }
 
-    private static <R> Verb<R> look(String words, String usage, String summary, Fields<R> result, Step<R> step) {
-        return Verb.look(words, usage, summary, result, inWords(step));
+    private static <R> CommandDefinition<PkiCommands, R> look(
+            String words, String usage, String summary, Fields<R> result, Step<R> step) {
+        return CommandDefinition.look(words, usage, summary, result, inWords(step));
     }
 
-    private static <R> Verb.Action<R> inWords(Step<R> step) {
-        return request -> {
+    private static <R> CommandDefinition.Handler<PkiCommands, R> inWords(Step<R> step) {
+        return (commands, request) -> {
             try {
-                return step.run(request);
+                return step.run(commands, request);
             } catch (PkiException failed) {
                 throw new ConsoleException(String.valueOf(failed.getMessage()), failed);
             }

@@ -11,6 +11,7 @@ import org.trestle.auth.Obstacle;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Purpose;
@@ -67,12 +68,16 @@ public final class ProbeCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return List.of(Verb.look(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ProbeCommands, ?>> definitions() {
+        return List.of(CommandDefinition.look(
                 "probe callbridge",
                 "<name>",
                 "tests from every node the steps by which a call bridge connects, without disconnecting it",
                 WAYS,
-                this::callBridge));
+                ProbeCommands::callBridge));
     }
 
     /** Some call bridges do not verify names, so a missing name is not an outage while a call bridge is connected. */

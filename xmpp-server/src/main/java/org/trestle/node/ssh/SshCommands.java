@@ -16,6 +16,7 @@ import org.trestle.auth.accounts.SshAccess;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -63,30 +64,35 @@ public final class SshCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<SshCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "user ssh",
                         "",
                         "shows whether SSH is served, the key that clients know this node by, and who may log in",
                         STANDING,
-                        this::show),
-                Verb.change(
+                        SshCommands::show),
+                CommandDefinition.change(
                         "user ssh enable",
                         "<name>",
                         "lets an account without XMPP log in with SSH, on all nodes",
-                        request -> give(request, true)),
-                Verb.change(
+                        (commands, request) -> commands.give(request, true)),
+                CommandDefinition.change(
                         "user ssh disable",
                         "<name>",
                         "lets it log in no longer, and forgets its keys",
-                        request -> give(request, false)),
-                Verb.change(
+                        (commands, request) -> commands.give(request, false)),
+                CommandDefinition.change(
                         "user key add",
                         "<name> <key-file>…",
                         "lets it log in with SSH by a public key: a file, or the key itself",
-                        this::add),
-                Verb.change("user key del", "<name> <fingerprint>", "takes a public key back", this::del),
-                Verb.look("user key list", "<name>", "lists its public keys", KEYS, this::list));
+                        SshCommands::add),
+                CommandDefinition.change(
+                        "user key del", "<name> <fingerprint>", "takes a public key back", SshCommands::del),
+                CommandDefinition.look("user key list", "<name>", "lists its public keys", KEYS, SshCommands::list));
     }
 
     private Standing show(Request request) throws ConsoleException {

@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Commands;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Saved;
@@ -84,12 +85,16 @@ public final class SupportCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return List.of(Verb.change(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<SupportCommands, ?>> definitions() {
+        return List.of(CommandDefinition.change(
                 "support bundle",
                 "[<name>] [--force]",
                 "writes what all nodes know of themselves into one file, for whoever helps; it has no secret",
                 Saved.TOLD,
-                this::bundle));
+                SupportCommands::bundle));
     }
 
     /** From now on this node answers the others. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
@@ -44,34 +45,43 @@ final class LogVerbs {
         this.syslog = syslog;
     }
 
-    List<Verb<?>> all() {
+    List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    static List<CommandDefinition<LogVerbs, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "syslog search",
                         "<text>…",
                         "shows the lines of this node's log that have this in them",
                         LINES,
-                        this::search),
-                Verb.look("syslog tail", "[<lines>]", "shows the last lines of this node's log", LINES, request -> {
-                    String count = request.argumentOrNull(0);
-                    return last(count == null ? USUAL : number(count, 1, Syslog.KEPT, "a number of lines"), 0);
-                }),
-                Verb.look(
+                        LogVerbs::search),
+                CommandDefinition.look(
+                        "syslog tail", "[<lines>]", "shows the last lines of this node's log", LINES, LogVerbs::tail),
+                CommandDefinition.look(
                         "syslog page",
                         "[<number>]",
                         "shows " + PAGE + " lines of this node's log; page 1 has the last ones, page 2 those before",
                         LINES,
-                        request -> {
-                            String page = request.argumentOrNull(0);
-                            int most = Syslog.KEPT / PAGE;
-                            return last(PAGE, page == null ? 0 : number(page, 1, most, "a page") - 1);
-                        }),
-                Verb.look(
+                        LogVerbs::page),
+                CommandDefinition.look(
                         "syslog follow",
                         "[--for TIME]",
                         "shows the lines of this node's log as they come, until you leave",
                         FOLLOWED,
-                        this::follow));
+                        LogVerbs::follow));
+    }
+
+    private List<LogLine> tail(Request request) throws ConsoleException {
+        String count = request.argumentOrNull(0);
+        return last(count == null ? USUAL : number(count, 1, Syslog.KEPT, "a number of lines"), 0);
+    }
+
+    private List<LogLine> page(Request request) throws ConsoleException {
+        String page = request.argumentOrNull(0);
+        int most = Syslog.KEPT / PAGE;
+        return last(PAGE, page == null ? 0 : number(page, 1, most, "a page") - 1);
     }
 
     static int number(String text, int least, int most, String what) throws ConsoleException {

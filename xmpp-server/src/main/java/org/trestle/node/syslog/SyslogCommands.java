@@ -3,6 +3,7 @@ package org.trestle.node.syslog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.Obstacle;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
@@ -69,29 +71,42 @@ public final class SyslogCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return Stream.concat(
-                        Stream.of(
-                                Verb.change(
-                                        "syslog server add",
-                                        "<host> [<port>] [<bundle>] [--transport TRANSPORT]",
-                                        "sends this node's log there, too: by tcp, udp or tls; bundle: who has signed its certificate",
-                                        this::add),
-                                Verb.change("syslog server del", "<host> [<port>]", "takes that back", this::delete),
-                                Verb.look(
-                                        "syslog server list",
-                                        "",
-                                        "shows where this node's log is sent, and whether it arrives",
-                                        SERVERS,
-                                        request -> servers()),
-                                Verb.change(
-                                        "syslog enable", "", "sends the log to these servers", request -> enable(true)),
-                                Verb.change(
-                                        "syslog disable",
-                                        "",
-                                        "sends it to none, and keeps the list",
-                                        request -> enable(false))),
-                        new LogVerbs(syslog).all().stream())
-                .toList();
+        List<Verb<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
+        verbs.addAll(new LogVerbs(syslog).verbs());
+        return verbs;
+    }
+
+    public static List<CommandDefinition<?, ?>> definitions() {
+        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(ownDefinitions());
+        definitions.addAll(LogVerbs.definitions());
+        return definitions;
+    }
+
+    private static List<CommandDefinition<SyslogCommands, ?>> ownDefinitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "syslog server add",
+                        "<host> [<port>] [<bundle>] [--transport TRANSPORT]",
+                        "sends this node's log there, too: by tcp, udp or tls; bundle: who has signed its certificate",
+                        SyslogCommands::add),
+                CommandDefinition.change(
+                        "syslog server del", "<host> [<port>]", "takes that back", SyslogCommands::delete),
+                CommandDefinition.look(
+                        "syslog server list",
+                        "",
+                        "shows where this node's log is sent, and whether it arrives",
+                        SERVERS,
+                        (commands, request) -> commands.servers()),
+                CommandDefinition.change(
+                        "syslog enable",
+                        "",
+                        "sends the log to these servers",
+                        (commands, request) -> commands.enable(true)),
+                CommandDefinition.change(
+                        "syslog disable",
+                        "",
+                        "sends it to none, and keeps the list",
+                        (commands, request) -> commands.enable(false)));
     }
 
     private Done add(Request request) throws ConsoleException, IOException {

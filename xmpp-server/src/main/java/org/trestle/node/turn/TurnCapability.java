@@ -5,6 +5,7 @@ import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Verb;
 import org.trestle.node.pki.Identities;
@@ -35,6 +36,13 @@ public final class TurnCapability implements Capability {
         verbs.addAll(new TurnPlaceCommands(cluster, identities, turn).verbs());
         verbs.addAll(new TurnCredentialCommands(cluster, turn).verbs());
         return verbs;
+    }
+
+    public static List<CommandDefinition<?, ?>> definitions() {
+        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(TurnCommands.definitions());
+        definitions.addAll(TurnPlaceCommands.definitions());
+        definitions.addAll(TurnCredentialCommands.definitions());
+        return definitions;
     }
 
     @Override

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.Obstacle;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -72,52 +73,60 @@ public final class TurnCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<TurnCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "turn",
                         "",
                         "shows how this node's relay is configured",
                         TurnConfiguration.FIELDS,
-                        request -> show()),
-                Verb.look(
+                        (commands, request) -> commands.show()),
+                CommandDefinition.look(
                         "turn status",
                         "",
                         "shows the state and usage of this node's relay",
                         TurnStatus.FIELDS,
-                        request -> status()),
-                Verb.look(
+                        (commands, request) -> commands.status()),
+                CommandDefinition.look(
                         "turn refusals",
                         "",
                         "shows the clients that were refused on all nodes, and the actual cause",
                         TurnRefusals.FIELDS,
-                        request -> refusals.all(
-                                request)), // a lambda, because refusals is null when the commands are only being
-                // described
-                Verb.look("turn relays", "", "lists the relays of the cluster", RELAYS, this::relays),
-                Verb.change("turn enable", "", "starts the relay of this node", request -> enable()),
-                Verb.change(
+                        (commands, request) -> commands.refusals.all(request)),
+                CommandDefinition.look(
+                        "turn relays", "", "lists the relays of the cluster", RELAYS, TurnCommands::relays),
+                CommandDefinition.change(
+                        "turn enable", "", "starts the relay of this node", (commands, request) -> commands.enable()),
+                CommandDefinition.change(
                         "turn disable",
                         "[--wait TIME] [--now]",
                         "refuses new allocations, and stops when the last has ended (after at most 1 h, or TIME)",
-                        this::disable),
-                Verb.change(
+                        TurnCommands::disable),
+                CommandDefinition.change(
                         "turn drain",
                         "[--wait TIME]",
                         "like disable, but the relay starts again with the node",
-                        this::drain),
-                Verb.change("turn restart", "", "restarts the relay, which ends all allocations", r -> restart()),
-                Verb.look(
+                        TurnCommands::drain),
+                CommandDefinition.change(
+                        "turn restart",
+                        "",
+                        "restarts the relay, which ends all allocations",
+                        (commands, request) -> commands.restart()),
+                CommandDefinition.look(
                         "turn probe",
                         "[<from-node>] [<to-node>]",
                         "sends a packet through two relays of the cluster and reports the result",
                         TurnProbes.FIELDS,
-                        this::probe),
-                Verb.look(
+                        TurnCommands::probe),
+                CommandDefinition.look(
                         "probe turn",
                         "[<from-node>] [<to-node>]",
                         "the same as \"turn probe\"",
                         TurnProbes.FIELDS,
-                        this::probe));
+                        TurnCommands::probe));
     }
 
     private TurnConfiguration show() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -58,67 +59,72 @@ public final class TurnCredentialCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<TurnCredentialCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "turn credentials",
                         "<username> <password> <realm>",
                         "adds a user and sets the realm (legacy syntax); the password is visible on the "
                                 + "command line",
-                        this::all),
-                Verb.look(
+                        TurnCredentialCommands::all),
+                CommandDefinition.look(
                         "turn credentials list",
                         "[--show-secrets]",
                         "lists users and the keys of time-limited credentials",
                         TurnCredentials.FIELDS,
-                        this::list),
-                Verb.change(
+                        TurnCredentialCommands::list),
+                CommandDefinition.change(
                         "turn credentials add",
                         "<username> [--password-file FILE]",
                         "adds a user or changes a user's password; prompts for the password",
-                        this::add),
-                Verb.change("turn credentials del", "<username>", "removes a user", this::del),
-                Verb.change(
+                        TurnCredentialCommands::add),
+                CommandDefinition.change(
+                        "turn credentials del", "<username>", "removes a user", TurnCredentialCommands::del),
+                CommandDefinition.change(
                         "turn credentials rotate",
                         "[--secret-file FILE]",
                         "activates a new key, which is random unless a file is given; older keys stay valid",
-                        this::rotate),
-                Verb.change(
+                        TurnCredentialCommands::rotate),
+                CommandDefinition.change(
                         "turn credentials retire",
                         "<epoch>",
                         "invalidates all credentials issued with a key, at their next refresh at the latest",
-                        this::retire),
-                Verb.change(
+                        TurnCredentialCommands::retire),
+                CommandDefinition.change(
                         "turn credentials revoke",
                         "<name>",
                         "invalidates all credentials issued for a name so far, also by other programs with "
                                 + "the key; new ones are valid",
-                        this::revoke),
-                Verb.change(
+                        TurnCredentialCommands::revoke),
+                CommandDefinition.change(
                         "turn credentials issue",
                         "<name>",
                         "issues time-limited credentials like those that clients get",
                         ISSUED,
-                        this::issue),
-                Verb.change(
+                        TurnCredentialCommands::issue),
+                CommandDefinition.change(
                         "turn credentials lifetime",
                         "<time>",
                         "sets the lifetime of new credentials (default 12h)",
-                        this::lifetime),
-                Verb.change(
+                        TurnCredentialCommands::lifetime),
+                CommandDefinition.change(
                         "turn short_term_credentials",
                         "<shared-secret> <realm>",
                         "activates a key and sets the realm (legacy syntax)",
-                        this::shortTerm),
-                Verb.change(
+                        TurnCredentialCommands::shortTerm),
+                CommandDefinition.change(
                         "turn short_term_credentials_mode",
                         "<enable|disable>",
                         "enables or disables time-limited credentials on all nodes (default: enabled)",
-                        this::mode),
-                Verb.change(
+                        TurnCredentialCommands::mode),
+                CommandDefinition.change(
                         "turn realm",
                         "<realm>",
                         "sets the realm of all relays; they restart, which ends all allocations",
-                        request -> realm(request.argument(0))));
+                        (commands, request) -> commands.realm(request.argument(0))));
     }
 
     private TurnTables shared() {

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.HostName;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Switch;
@@ -29,36 +30,48 @@ public final class TurnPlaceCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<TurnPlaceCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "turn listen",
                         "<interface>…",
                         "listens on these interfaces or addresses; none: as configured",
-                        this::listen),
-                Verb.change("turn tls", "<port>", "sets the port for TLS and DTLS; none: no separate port", this::tls),
-                Verb.change(
+                        TurnPlaceCommands::listen),
+                CommandDefinition.change(
+                        "turn tls",
+                        "<port>",
+                        "sets the port for TLS and DTLS; none: no separate port",
+                        TurnPlaceCommands::tls),
+                CommandDefinition.change(
                         "turn name",
                         "<name>",
                         "sets the name advertised to browsers for TLS; none: a name in the certificate that "
                                 + "resolves to this relay",
-                        this::name),
-                Verb.change(
+                        TurnPlaceCommands::name),
+                CommandDefinition.change(
                         "turn certs",
                         "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
                         "installs the relay's key and certificate from local files or \"pki list\"; none: "
                                 + "use the node's",
-                        this::certs),
-                Verb.change(
+                        TurnPlaceCommands::certs),
+                CommandDefinition.change(
                         "turn public-ip",
                         "<address>",
                         "sets the address that clients see behind a 1:1 NAT; none: the relay's own",
-                        this::publicIp),
-                Verb.change(
+                        TurnPlaceCommands::publicIp),
+                CommandDefinition.change(
                         "turn high_capacity_mode",
                         "<enable|disable>",
                         "accepted for compatibility with old scripts; the relay always uses every core",
-                        this::capacity),
-                Verb.change("turn delete public-ip", "", "like turn public-ip none", request -> publicAddress("")));
+                        TurnPlaceCommands::capacity),
+                CommandDefinition.change(
+                        "turn delete public-ip",
+                        "",
+                        "like turn public-ip none",
+                        (commands, request) -> commands.publicAddress("")));
     }
 
     private Done listen(Request request) throws ConsoleException {

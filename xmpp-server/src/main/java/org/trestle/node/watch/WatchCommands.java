@@ -5,6 +5,7 @@ import java.util.List;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Verb;
 
 /** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
@@ -27,26 +28,32 @@ public final class WatchCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<WatchCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp load",
                         "",
                         "shows the load of each node, and where the call bridges are connected",
                         WatchReport.LOAD,
-                        request -> new WatchReport.Loads(
-                                Await.done(watch.loads(), PATIENCE), watch.places(), accounts.size())),
-                Verb.look(
+                        (commands, request) -> new WatchReport.Loads(
+                                Await.done(commands.watch.loads(), PATIENCE),
+                                commands.watch.places(),
+                                commands.accounts.size())),
+                CommandDefinition.look(
                         "xmpp rates",
                         "",
                         "shows the activity of all nodes in the last hour",
                         WatchReport.RATES,
-                        request -> Await.done(watch.rates(), PATIENCE)),
-                Verb.look(
+                        (commands, request) -> Await.done(commands.watch.rates(), PATIENCE)),
+                CommandDefinition.look(
                         "xmpp log",
                         "",
                         "shows the last lines of the logs of all nodes, the latest first",
                         WatchReport.LOG,
-                        request -> Await.done(watch.log(), PATIENCE)));
+                        (commands, request) -> Await.done(commands.watch.log(), PATIENCE)));
     }
 
     @Override

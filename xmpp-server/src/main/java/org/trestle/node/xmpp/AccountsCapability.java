@@ -7,6 +7,7 @@ import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 
@@ -43,5 +44,17 @@ public final class AccountsCapability implements Capability {
         verbs.addAll(new RoomAdminCommands(cluster).verbs());
         verbs.addAll(new ServiceCommands(cluster, settings).verbs());
         return verbs;
+    }
+
+    public static List<CommandDefinition<?, ?>> definitions() {
+        List<CommandDefinition<?, ?>> definitions = new ArrayList<>(UserCommands.definitions());
+        definitions.addAll(ContactCommands.definitions());
+        definitions.addAll(AdminCommands.definitions());
+        definitions.addAll(OperatorCommands.definitions());
+        definitions.addAll(AnonymousCommands.definitions());
+        definitions.addAll(RoomCommands.definitions());
+        definitions.addAll(RoomAdminCommands.definitions());
+        definitions.addAll(ServiceCommands.definitions());
+        return definitions;
     }
 }

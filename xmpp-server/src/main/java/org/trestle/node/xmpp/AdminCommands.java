@@ -5,6 +5,7 @@ import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -27,10 +28,16 @@ public final class AdminCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<AdminCommands, ?>> definitions() {
         return List.of(
-                Verb.change("xmpp admin add", "<jid>", "lets a user manage the others, in a client", this::add),
-                Verb.change("xmpp admin del", "<jid>", "takes that back; the user stays", this::del),
-                Verb.look("xmpp admin list", "", "lists the users who may", ADMINS, this::list));
+                CommandDefinition.change(
+                        "xmpp admin add", "<jid>", "lets a user manage the others, in a client", AdminCommands::add),
+                CommandDefinition.change(
+                        "xmpp admin del", "<jid>", "takes that back; the user stays", AdminCommands::del),
+                CommandDefinition.look("xmpp admin list", "", "lists the users who may", ADMINS, AdminCommands::list));
     }
 
     private Done add(Request request) throws ConsoleException {

@@ -3,6 +3,7 @@ package org.trestle.node.xmpp;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -29,14 +30,27 @@ public final class AnonymousCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<AnonymousCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp anonymous enable",
                         "<domain>",
                         "lets everybody log in to a domain, without an account",
-                        this::enable),
-                Verb.change("xmpp anonymous disable", "<domain>", "takes that back; who is here stays", this::disable),
-                Verb.look("xmpp anonymous list", "", "lists the domains that need no account", DOMAINS, this::list));
+                        AnonymousCommands::enable),
+                CommandDefinition.change(
+                        "xmpp anonymous disable",
+                        "<domain>",
+                        "takes that back; who is here stays",
+                        AnonymousCommands::disable),
+                CommandDefinition.look(
+                        "xmpp anonymous list",
+                        "",
+                        "lists the domains that need no account",
+                        DOMAINS,
+                        AnonymousCommands::list));
     }
 
     private Done enable(Request request) throws ConsoleException {

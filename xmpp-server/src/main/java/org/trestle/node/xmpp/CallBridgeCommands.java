@@ -16,6 +16,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -73,32 +74,40 @@ public final class CallBridgeCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<CallBridgeCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp callbridge add",
                         "<name>",
                         "lets a call bridge connect, and makes its secret",
                         FIELDS,
-                        this::add),
-                Verb.change(
+                        CallBridgeCommands::add),
+                CommandDefinition.change(
                         "xmpp callbridge add-secret",
                         "<name> [--secret-file FILE]",
                         "lets a call bridge connect with a secret that it has; asks for it",
-                        this::addSecret),
-                Verb.change(
-                        "xmpp callbridge del", "<name>", "revokes a call bridge and ends its connections", this::del),
-                Verb.change(
+                        CallBridgeCommands::addSecret),
+                CommandDefinition.change(
+                        "xmpp callbridge del",
+                        "<name>",
+                        "revokes a call bridge and ends its connections",
+                        CallBridgeCommands::del),
+                CommandDefinition.change(
                         "xmpp callbridge grant",
                         "<name>",
                         "lets a call bridge manage users, guests among them",
-                        this::grant),
-                Verb.change("xmpp callbridge withdraw", "<name>", "takes that back", this::withdraw),
-                Verb.look(
+                        CallBridgeCommands::grant),
+                CommandDefinition.change(
+                        "xmpp callbridge withdraw", "<name>", "takes that back", CallBridgeCommands::withdraw),
+                CommandDefinition.look(
                         "xmpp callbridge list",
                         "[--show-secrets]",
                         "lists the call bridges with fingerprints of their secrets",
                         LIST,
-                        this::list));
+                        CallBridgeCommands::list));
     }
 
     private Shown add(Request request) throws ConsoleException {

@@ -15,6 +15,7 @@ import org.trestle.auth.sheet.Sheet;
 import org.trestle.auth.sheet.SheetRow;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
 import org.trestle.node.console.Progress;
@@ -51,12 +52,16 @@ public final class ContactCommands {
     }
 
     public List<Verb<?>> verbs() {
-        return List.of(Verb.change(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ContactCommands, ?>> definitions() {
+        return List.of(CommandDefinition.change(
                 "xmpp user import-contacts",
                 "<csv-file>",
                 "makes users each other's contacts from lines jid,contact,contact...",
                 CONTACTS,
-                this::importAll));
+                ContactCommands::importAll));
     }
 
     private Contacts importAll(Request request) throws ConsoleException, IOException {

@@ -10,6 +10,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.DomainName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -65,15 +66,29 @@ public final class DomainCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<DomainCommands, ?>> definitions() {
         return List.of(
-                Verb.change("xmpp domain", "<domain-name>", "sets the primary domain, on all nodes", this::domain),
-                Verb.change(
+                CommandDefinition.change(
+                        "xmpp domain",
+                        "<domain-name>",
+                        "sets the primary domain, on all nodes",
+                        DomainCommands::domain),
+                CommandDefinition.change(
                         "xmpp multi_domain add",
                         "<domain> [<key-file>] [<crt-file>] [<crt-bundle>] [--force]",
                         "serves one more domain, on all nodes",
-                        this::add),
-                Verb.change("xmpp multi_domain del", "<domain>", "serves a domain no longer", this::del),
-                Verb.look("xmpp multi_domain list", "", "lists the domains beside the primary one", LIST, this::list));
+                        DomainCommands::add),
+                CommandDefinition.change(
+                        "xmpp multi_domain del", "<domain>", "serves a domain no longer", DomainCommands::del),
+                CommandDefinition.look(
+                        "xmpp multi_domain list",
+                        "",
+                        "lists the domains beside the primary one",
+                        LIST,
+                        DomainCommands::list));
     }
 
     private Done domain(Request request) throws ConsoleException {

@@ -9,6 +9,7 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.Operators;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -45,20 +46,29 @@ public final class OperatorCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<OperatorCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "user add",
                         "<name> <admin|audit|api> [--password-file FILE]",
                         "adds an account without XMPP: admin may do everything, audit may look, api is for programs",
-                        this::add),
-                Verb.change("user passwd", "<name> [--password-file FILE]", "gives it another password", this::passwd),
-                Verb.change("user del", "<name>", "removes it and ends its sessions", this::del),
-                Verb.look(
+                        OperatorCommands::add),
+                CommandDefinition.change(
+                        "user passwd",
+                        "<name> [--password-file FILE]",
+                        "gives it another password",
+                        OperatorCommands::passwd),
+                CommandDefinition.change(
+                        "user del", "<name>", "removes it and ends its sessions", OperatorCommands::del),
+                CommandDefinition.look(
                         "user list",
                         "",
                         "lists the accounts without XMPP; \"xmpp user list\" has the users",
                         OPERATORS,
-                        this::list));
+                        OperatorCommands::list));
     }
 
     private List<Operator> list(Request request) {

@@ -6,6 +6,7 @@ import org.trestle.auth.Obstacle;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -90,36 +91,45 @@ public final class RoomAdminCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<RoomAdminCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp room list",
                         "[<domain>] [--creator JID] [--limit COUNT] [--offset COUNT]",
                         "lists rooms, the largest first",
                         PAGE,
-                        this::list),
+                        RoomAdminCommands::list),
                 // Real JIDs of occupants are shown only to operators who may change the server.
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp room show",
                         "<room>",
                         "shows the settings, size, affiliations and occupants of a room",
                         DETAILS,
-                        this::show),
-                Verb.change(
+                        RoomAdminCommands::show),
+                CommandDefinition.change(
                         "xmpp room destroy",
                         "<room> [--reason TEXT]",
                         "removes all occupants from a room and deletes it with its history",
-                        this::destroy),
-                Verb.look("xmpp room limits", "", "shows the limits of rooms that can be set", LIMITS, this::limits),
-                Verb.change(
+                        RoomAdminCommands::destroy),
+                CommandDefinition.look(
+                        "xmpp room limits",
+                        "",
+                        "shows the limits of rooms that can be set",
+                        LIMITS,
+                        RoomAdminCommands::limits),
+                CommandDefinition.change(
                         "xmpp room max_occupants",
                         "<count>|default",
                         "sets how many occupants a room may have",
-                        request -> set(request, Setting.ROOM_OCCUPANTS, 1)),
-                Verb.change(
+                        (commands, request) -> commands.set(request, Setting.ROOM_OCCUPANTS, 1)),
+                CommandDefinition.change(
                         "xmpp room max_persistent",
                         "<count>|default",
                         "sets how many persistent rooms an account may have",
-                        request -> set(request, Setting.PERSISTENT_ROOMS, 0)));
+                        (commands, request) -> commands.set(request, Setting.PERSISTENT_ROOMS, 0)));
     }
 
     private RoomDirectory directory() {

@@ -5,6 +5,7 @@ import org.trestle.auth.Obstacle;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -43,19 +44,23 @@ public final class RoomCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<RoomCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp muc add",
                         "<domain>",
                         "gives a domain rooms; conference.<domain> of each domain has some already",
-                        this::add),
-                Verb.change("xmpp muc del", "<domain>", "takes them away", this::del),
-                Verb.look(
+                        RoomCommands::add),
+                CommandDefinition.change("xmpp muc del", "<domain>", "takes them away", RoomCommands::del),
+                CommandDefinition.look(
                         "xmpp muc list",
                         "",
                         "lists the domains that have rooms, and who is there",
                         SERVICES,
-                        this::list));
+                        RoomCommands::list));
     }
 
     private boolean has(String domain) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -47,26 +48,36 @@ public final class ServiceCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ServiceCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
+                CommandDefinition.look(
                         "xmpp registration",
                         "",
                         "shows whether people may make accounts themselves",
                         REGISTRATION,
-                        this::show),
-                Verb.change(
+                        ServiceCommands::show),
+                CommandDefinition.change(
                         "xmpp registration enable",
                         "",
                         "lets people make accounts themselves (XEP-0077)",
-                        request -> registration(true)),
-                Verb.change("xmpp registration disable", "", "takes that back", request -> registration(false)),
-                Verb.change(
+                        (commands, request) -> commands.registration(true)),
+                CommandDefinition.change(
+                        "xmpp registration disable",
+                        "",
+                        "takes that back",
+                        (commands, request) -> commands.registration(false)),
+                CommandDefinition.change(
                         "xmpp contact set",
                         "<role> <address>…",
                         "addresses that are published for a role, such as abuse mailto:abuse@example.com",
-                        this::contact),
-                Verb.change("xmpp contact del", "<role>", "publishes no address for a role", this::noContact),
-                Verb.look("xmpp contact list", "", "lists the published addresses", CONTACTS, this::contacts));
+                        ServiceCommands::contact),
+                CommandDefinition.change(
+                        "xmpp contact del", "<role>", "publishes no address for a role", ServiceCommands::noContact),
+                CommandDefinition.look(
+                        "xmpp contact list", "", "lists the published addresses", CONTACTS, ServiceCommands::contacts));
     }
 
     private boolean show(Request request) {

@@ -12,6 +12,7 @@ import org.trestle.auth.accounts.ImportReport;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Freshness;
@@ -63,31 +64,36 @@ public final class UserCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<UserCommands, ?>> definitions() {
         return List.of(
-                Verb.change(
+                CommandDefinition.change(
                         "xmpp user add",
                         "<jid> [--password-file FILE] [--admin]",
                         "adds a user; asks for the password when no file is given",
-                        this::add),
-                Verb.change(
+                        UserCommands::add),
+                CommandDefinition.change(
                         "xmpp user passwd",
                         "<jid> [--password-file FILE]",
                         "gives a user another password",
-                        this::passwd),
-                Verb.change("xmpp user del", "<jid>", "removes a user and ends the user's sessions", this::del),
-                Verb.look("xmpp user list", "", "lists the users", USERS, this::list),
-                Verb.change(
+                        UserCommands::passwd),
+                CommandDefinition.change(
+                        "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
+                CommandDefinition.look("xmpp user list", "", "lists the users", USERS, UserCommands::list),
+                CommandDefinition.change(
                         "xmpp user import",
                         "<csv-file>",
                         "adds users from lines jid,password; those that exist stay as they are",
                         IMPORT,
-                        request -> importAll(request, false)),
-                Verb.change(
+                        (commands, request) -> commands.importAll(request, false)),
+                CommandDefinition.change(
                         "xmpp user import-passwords",
                         "<csv-file>",
                         "as import, and gives users that exist the passwords of the file",
                         IMPORT,
-                        request -> importAll(request, true)));
+                        (commands, request) -> commands.importAll(request, true)));
     }
 
     private List<Account> list(Request request) {

@@ -8,6 +8,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.Purpose;
@@ -41,6 +42,10 @@ public final class XmppCapability implements Capability {
     @Override
     public List<Verb<?>> verbs() {
         return commands.verbs();
+    }
+
+    public static List<CommandDefinition<?, ?>> definitions() {
+        return List.copyOf(XmppCommands.definitions());
     }
 
     @Override

@@ -13,6 +13,7 @@ import org.trestle.node.cluster.Departure;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Check;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
@@ -98,51 +99,76 @@ public final class XmppCommands {
     }
 
     public List<Verb<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<XmppCommands, ?>> definitions() {
         return List.of(
-                Verb.look(
-                        "xmpp", "", "shows the configuration and whether XMPP runs", CONFIGURATION, request -> show()),
-                Verb.look(
+                CommandDefinition.look(
+                        "xmpp",
+                        "",
+                        "shows the configuration and whether XMPP runs",
+                        CONFIGURATION,
+                        (commands, request) -> commands.show()),
+                CommandDefinition.look(
                         "xmpp status",
                         "[--check]",
                         "says whether XMPP runs on this node; --check: exit code 2 when nobody is served here",
                         CONDITION,
-                        this::status),
-                Verb.change("xmpp enable", "", "starts XMPP on this node", Check.TOLD, request -> enable()),
-                Verb.change(
-                        "xmpp disable", "", "stops XMPP on this node; it stays in the cluster", request -> disable()),
-                Verb.change("xmpp restart", "", "stops and starts XMPP on this node", request -> restart()),
-                Verb.change(
+                        XmppCommands::status),
+                CommandDefinition.change(
+                        "xmpp enable",
+                        "",
+                        "starts XMPP on this node",
+                        Check.TOLD,
+                        (commands, request) -> commands.enable()),
+                CommandDefinition.change(
+                        "xmpp disable",
+                        "",
+                        "stops XMPP on this node; it stays in the cluster",
+                        (commands, request) -> commands.disable()),
+                CommandDefinition.change(
+                        "xmpp restart",
+                        "",
+                        "stops and starts XMPP on this node",
+                        (commands, request) -> commands.restart()),
+                CommandDefinition.change(
                         "xmpp reset",
                         "[--force]",
                         "back to a stand-alone node: leaves the cluster, drops call bridges; keeps domains and users",
-                        this::reset),
-                Verb.change(
+                        XmppCommands::reset),
+                CommandDefinition.change(
                         "xmpp listen",
                         "<interface>…",
                         "addresses or interfaces to listen on; none: as configured",
-                        this::listen),
-                Verb.change(
+                        XmppCommands::listen),
+                CommandDefinition.change(
                         "xmpp certs",
                         "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
                         "TLS identity of this node; none: self-signed",
-                        this::certs),
-                Verb.change(
+                        XmppCommands::certs),
+                CommandDefinition.change(
                         "xmpp max_sessions",
                         "<number>",
                         "most sessions of one user at once, or unlimited; none: as configured",
-                        this::maxSessions),
-                Verb.change(
+                        XmppCommands::maxSessions),
+                CommandDefinition.change(
                         "xmpp resource_conflict",
                         "<replace|refuse|rename>",
                         "what a login gets whose resource is taken, on all nodes",
-                        this::resourceConflict),
-                Verb.change(
+                        XmppCommands::resourceConflict),
+                CommandDefinition.change(
                         "xmpp drain",
                         "<host>|off",
                         "sends the clients of this node to another host; off: takes them again",
-                        this::drain),
-                Verb.change("xmpp motd add", "<message>…", "sets the message that users get at login", this::motd),
-                Verb.change("xmpp motd del", "", "removes the message that users get at login", request -> noMotd()));
+                        XmppCommands::drain),
+                CommandDefinition.change(
+                        "xmpp motd add", "<message>…", "sets the message that users get at login", XmppCommands::motd),
+                CommandDefinition.change(
+                        "xmpp motd del",
+                        "",
+                        "removes the message that users get at login",
+                        (commands, request) -> commands.noMotd()));
     }
 
     private Configuration show() {

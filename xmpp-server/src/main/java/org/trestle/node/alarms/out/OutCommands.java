@@ -3,6 +3,7 @@ package org.trestle.node.alarms.out;
 import java.util.List;
 import org.trestle.node.alarms.out.AlarmsOut.Answer;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 import org.trestle.node.console.Verb;
@@ -39,12 +40,16 @@ public final class OutCommands implements Capability {
 
     @Override
     public List<Verb<?>> verbs() {
-        return List.of(Verb.change(
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<OutCommands, ?>> definitions() {
+        return List.of(CommandDefinition.change(
                 "xmpp alarms test",
                 "",
                 "sends a test message by mail and to the webhook, and says what they answered",
                 ANSWERS,
-                request -> test()));
+                (commands, request) -> commands.test()));
     }
 
     private List<Answer> test() throws ConsoleException {
