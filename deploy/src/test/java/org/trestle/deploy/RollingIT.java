@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -55,6 +56,9 @@ final class RollingIT {
             shared.getOutputStream().write('<');
             assertEquals(-1, shared.getInputStream().read(), "the shared port closes without a stream error");
         }
+        AdminSocket.Answer doctor = node.ask("doctor");
+        assertNotNull(doctor);
+        assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall is blamed: " + doctor.text());
     }
 
     /** While one goes on, which keeps the node from being empty. */

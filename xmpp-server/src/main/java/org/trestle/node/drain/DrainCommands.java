@@ -12,7 +12,7 @@ import org.trestle.node.console.TimeWord;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code node …}: emptying this node before it is stopped. */
+/** {@code node …}: the commands that drain this node before it is stopped. */
 public final class DrainCommands implements Capability {
     private static final String FORCE = "--force";
     private static final String WAIT = "--wait";
@@ -88,7 +88,7 @@ public final class DrainCommands implements Capability {
         return TimeWord.read(text.matches("\\d{1,9}") ? text + "s" : text, LONGEST);
     }
 
-    /** Waits until nothing is left, and says so now and then. */
+    /** Waits until the drain has finished, and reports its progress. */
     private NodeReport empty(Request request, Duration most) throws ConsoleException {
         long start = System.nanoTime();
         String told = "";

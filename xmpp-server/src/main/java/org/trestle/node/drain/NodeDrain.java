@@ -27,8 +27,8 @@ import org.trestle.node.xmpp.XmppControl;
 import org.trestle.xmpp.session.DrainingNodes;
 
 /**
- * Empties this node before it is stopped: it hands leadership over, sends people and call bridges to the others, and new
- * allocations to their relays. It is over when the node starts anew. Methods may block, and none is called on an event loop.
+ * Drains this node before it is stopped: transfers leadership, moves clients and call bridges to other nodes, and redirects new
+ * TURN allocations. A restart ends the drain. Methods may block, and must not be called on an event loop.
  */
 public final class NodeDrain {
     private static final Logger log = LoggerFactory.getLogger(NodeDrain.class);
@@ -36,7 +36,7 @@ public final class NodeDrain {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** How long it takes at most until all know that a node has come back. */
+    /** A restarted node clears its draining mark within this time. */
     private static final Duration SOON = Duration.ofSeconds(3);
 
     /** How long {@code --wait} waits for other nodes to rejoin before it refuses to drain. */
@@ -48,7 +48,7 @@ public final class NodeDrain {
     private volatile @Nullable Subscription serving;
     private volatile boolean on;
 
-    /** What it empties, and ports of this node. */
+    /** The services to drain, and this node's ports. */
     public record Parts(
             Cluster cluster, XmppControl xmpp, TurnControl turn, int componentPort, int sharedPort, Timers timers) {}
 
@@ -63,7 +63,7 @@ public final class NodeDrain {
                 () -> !on && parts.cluster().serving() && parts.xmpp().serving().running());
     }
 
-    /** What the last run of this node has left behind counts no more. */
+    /** Keeps the replicated draining mark up to date, and clears the one from before a restart. */
     void follow() {
         serving = parts.cluster().onServing(serves -> {
             if (serves) {
@@ -133,7 +133,7 @@ public final class NodeDrain {
         }
     }
 
-    /** The others that are being emptied. */
+    /** The names of the other nodes that are draining. */
     private List<String> busy(ClusterStatus status) {
         return status.peers().stream()
                 .filter(peer -> peer.up() && !peer.id().equals(status.self()) && draining.contains(peer.id()))
@@ -141,7 +141,7 @@ public final class NodeDrain {
                 .toList();
     }
 
-    /** Why the others could not do without this node; null when they can. */
+    /** Why the cluster cannot spare this node, or null if it can. */
     private @Nullable String obstacle(ClusterStatus status) {
         long voters = status.voters();
         if (voters == 1) {
@@ -160,7 +160,7 @@ public final class NodeDrain {
                 + ": wait until all are up (\"xmpp cluster status\"), or type \"trestle node drain --force\"";
     }
 
-    /** Not to lead is a courtesy to the others: when it fails they elect somebody once this node is gone. */
+    /** Transfers leadership. If that fails, the other nodes hold an election when this node stops. */
     private void handOver() {
         Cluster cluster = parts.cluster();
         try {

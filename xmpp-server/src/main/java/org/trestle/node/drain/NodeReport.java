@@ -9,12 +9,11 @@ import org.trestle.node.console.Schema;
 import org.trestle.xmpp.server.Remaining;
 
 /**
- * What a node has to do.
+ * The load and the drain status of a node.
  *
- * @param draining whether it is being emptied
- * @param takes what it does while it is not being emptied
- * @param age since when the others know that; null when they do not
- * @param calls how long each allocation of the relay is there, the oldest first
+ * @param takes describes what the node accepts while it is not draining
+ * @param age how long the cluster has known of the drain, or null if it does not
+ * @param calls the age of each TURN allocation, oldest first
  */
 record NodeReport(
         String node,
@@ -50,7 +49,7 @@ record NodeReport(
                 && calls.isEmpty();
     }
 
-    /** What is left, in a few words. */
+    /** A one-line summary of what the drain is waiting for. */
     String left() {
         return "sessions of people: " + streams.sessions() + ", connections of call bridges: " + streams.components()
                 + ", relayed calls: " + calls.size()

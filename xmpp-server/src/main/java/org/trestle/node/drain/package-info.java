@@ -1,4 +1,4 @@
-/** Emptying a node before it is stopped. */
+/** Draining a node before it is stopped. */
 @NullMarked
 package org.trestle.node.drain;
 

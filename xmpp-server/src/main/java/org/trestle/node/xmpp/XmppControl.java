@@ -41,14 +41,14 @@ public interface XmppControl extends ServiceSwitch {
     /** Stops serving XMPP and starts again; the cluster stays. */
     void restart() throws ConsoleException;
 
-    /** Sends the clients of this node to another host, or takes them again when it is null. */
+    /** Drains the clients of this node, redirecting those that cannot resume to the host; null cancels the drain. */
     void drain(@Nullable String host) throws ConsoleException;
 
     /** The host to which clients of this node are sent; null when it takes them. */
     @Nullable
     String drainedTo();
 
-    /** Sends people and call bridges to other nodes, a few at a time, until this is called with null. */
+    /** Drains clients and call bridges to other nodes, a few at a time; null cancels the drain. */
     void leave(@Nullable Elsewhere elsewhere) throws ConsoleException;
 
     /** What is left of streams. */

@@ -42,7 +42,7 @@ final class Evacuation {
     /** A drain disconnects all clients within this many steps, which is half a minute. */
     private static final int MAX_STEPS = 120;
 
-    private static final int MIN_SESSIONS_PER_STEP = 5;
+    private static final int MIN_SESSIONS_PER_STEP = 20;
 
     /** How long a drain waits for a client's acknowledgement, or for its last stanzas to reach their receivers. */
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
