@@ -12,9 +12,9 @@
 
   <!-- The level of org.trestle is log.level in trestle.conf. -->
   <logger name="org.trestle" level="INFO"/>
-  <!-- The Raft library says the same things less clearly than our own log. -->
+  <!-- Trestle logs the same events as the Raft library, with more context. -->
   <logger name="io.atomix" level="ERROR"/>
-  <!-- Strangers make the SSH library warn as often as they like; whom we refuse is in our own log. -->
+  <!-- Unauthenticated clients can trigger unlimited warnings in the SSH library. Trestle logs rejected logins itself. -->
   <logger name="org.apache.sshd" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>
