@@ -3,7 +3,10 @@ package org.trestle.xmpp.feature.muc;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How an account stands to a room, also while it is away (XEP-0045 5.2), the lowest first. */
+/**
+ * A user's long-lived association with a room (XEP-0045 5.2), which lasts across visits. Ordered from lowest to
+ * highest.
+ */
 public enum Affiliation {
     OUTCAST,
     NONE,
@@ -21,7 +24,7 @@ public enum Affiliation {
         return compareTo(other) >= 0;
     }
 
-    /** What somebody of this affiliation is when he enters (5.1.2). */
+    /** Returns the role that a user with this affiliation gets on joining (XEP-0045 5.1.2). */
     Role entersAs(boolean moderated) {
         return atLeast(ADMIN) ? Role.MODERATOR : this == MEMBER || !moderated ? Role.PARTICIPANT : Role.VISITOR;
     }

@@ -25,7 +25,10 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
         return clean(deleted, true);
     }
 
-    /** The same for deletions of unknown age. It keeps all rooms, because they may have been in use ever since. */
+    /**
+     * Like {@link #removeDeleted}, for deletions of unknown age. It keeps all rooms, because they may have been in use
+     * ever since.
+     */
     public CompletionStage<Void> removeOrphaned(Predicate<String> orphaned) {
         return clean(orphaned, false);
     }

@@ -6,10 +6,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
 /**
- * A message of a room's history, as one reader may see it.
+ * A message from a room's history, as one reader is allowed to see it.
  *
- * @param id its {@code stanza-id}
- * @param sender who he really is; null when the reader may not know, or the room does not
- * @param message without a receiver
+ * @param id the {@code stanza-id} of the message
+ * @param sender the sender's real JID; null if the reader may not see it or the room did not store it
+ * @param message the message, without a recipient
  */
 public record Archived(String id, Instant at, @Nullable Jid sender, Message message) {}

@@ -9,16 +9,16 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.Payload;
 
 /**
- * What the others see of each occupant of a room, made once: who comes into a large one is told of everybody. Only on the thread that applies the
- * log.
+ * Caches the presence payload of each occupant of a room, because every join sends the presence of all occupants to the
+ * new one. Used only on the thread that applies the log.
  */
 final class Faces {
 
     /**
-     * Of one occupant, as long as nothing of him is another.
+     * The presence of one occupant. It is valid until the occupant's row or affiliation changes.
      *
-     * @param from his address in the room
-     * @param named what those see who may know who he is
+     * @param from the occupant JID
+     * @param named the payload for recipients who may see the real JID
      */
     record Face(Occupant who, Affiliation affiliation, FullJid from, Payload named, Payload unnamed) {}
 

@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.muc;
 import java.util.List;
 
 /**
- * A row of events as occupants are told of it. It has three parts, and may end after each: the events, what {@link Kept} adds, and the
- * origin. A node reads as many as it knows.
+ * The contents of an event row. A row has three parts and may end after any of them: the events, the fields that
+ * {@link Kept} adds, and the origin. A node reads as many parts as its release knows.
  */
 record Happened(List<RoomEvent> events, Origin origin) {
     byte[] encode() {

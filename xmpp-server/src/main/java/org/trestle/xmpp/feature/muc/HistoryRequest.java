@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * How much of what was said before a newcomer wants to read (XEP-0045 7.2.13).
+ * The amount of discussion history that a joining user requests (XEP-0045 7.2.13).
  *
- * @param stanzas at most
- * @param chars of whole stanzas, at most
- * @param since in ms
+ * @param stanzas the maximum number of messages
+ * @param chars the maximum number of characters, counting complete stanzas
+ * @param since the earliest time, in milliseconds since the epoch
  */
 record HistoryRequest(int stanzas, int chars, long since) {
     static final HistoryRequest ALL = new HistoryRequest(Integer.MAX_VALUE, Integer.MAX_VALUE, 0);
 
-    /** {@code x} is what the newcomer asked to enter with. */
+    /** Parses the request from {@code x}, the MUC element of the join presence. */
     static HistoryRequest of(@Nullable Element x, long now) {
         Element history = x == null ? null : x.child("history", Muc.NAMESPACE);
         if (history == null) {

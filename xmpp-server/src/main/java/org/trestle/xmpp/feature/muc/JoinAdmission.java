@@ -29,7 +29,10 @@ final class JoinAdmission {
     /** A join that has waited longer is refused when its turn comes, because its client has probably given up. */
     static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
-    /** Joins that may wait for one room. A node works these off well within {@link #MAX_WAIT}, and refuses more at once. */
+    /**
+     * The number of joins that may wait for one room. A node processes these well within {@link #MAX_WAIT}, and refuses
+     * further joins immediately.
+     */
     static final int MAX_WAITING_PER_ROOM = 1000;
 
     /** The cost of a join apart from the presence of other occupants, in stanzas. */

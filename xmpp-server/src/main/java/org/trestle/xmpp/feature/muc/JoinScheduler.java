@@ -12,9 +12,15 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Decides when a join is attempted: after {@link JoinAdmission} has admitted it, and in a crowd together with other joins. */
+/**
+ * Decides when a join is attempted: after {@link JoinAdmission} has admitted it and, in a large room, together with
+ * other joins.
+ */
 final class JoinScheduler {
-    /** Joins of a crowd are committed at the same moments on all nodes, because each log entry wakes every node several times. */
+    /**
+     * All nodes commit the joins of a large room at the same instants, because each log entry wakes every node several
+     * times.
+     */
     private static final int CROWD_PERIOD_MILLIS = 100;
 
     private static final int HUGE_PERIOD_MILLIS = 250;

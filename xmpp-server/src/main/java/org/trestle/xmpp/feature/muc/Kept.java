@@ -9,19 +9,22 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 
 /**
- * A row of a room's history: one event, and behind it what only readers of the history need. Rows may end after the event, and nodes
- * that know nothing else stop reading there.
+ * A row of a room's history: one event, followed by fields that only readers of the history need. A row may end after
+ * the event, and older releases stop reading there.
  *
- * @param sender who he really is; empty when the room has said it, or the row does not tell
- * @param open whether everybody saw that at the time
- * @param tombstone of the message that this one takes back
+ * @param sender the sender's real JID; empty if the room sent the message or the row does not contain the JID
+ * @param open whether the room was non-anonymous when the message was sent
+ * @param tombstone the tombstone of the message that this one retracts
  */
 record Kept(
         Said said, String sender, boolean open, @Nullable Tombstone tombstone) {
-    /** What is left of a message, and where that was. Not in a row of its own: a row that is written is told to all, and is the newest. */
+    /**
+     * The remains of a retracted message and its log index. A tombstone has no row of its own, because a newly written
+     * row is broadcast to all occupants and sorts as the newest message.
+     */
     record Tombstone(long version, String id, Kept left) {}
 
-    /** The same message with other content. */
+    /** Returns the same message with different content. */
     Kept with(byte[] content) {
         return new Kept(
                 new Said(said.nick(), said.session(), said.occupant(), said.id(), "", content, said.at()),
@@ -34,7 +37,7 @@ record Kept(
         return encode(Origin.NONE);
     }
 
-    /** As {@link Happened} reads it, too. */
+    /** Encodes the entry so that {@link Happened} can also decode it. */
     byte[] encode(Origin origin) {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(said), out);
@@ -64,14 +67,14 @@ record Kept(
         });
     }
 
-    /** What stands behind events that are not kept. */
+    /** Writes empty history fields, for events that are not stored in the history. */
     static void writeNothing(DataOutputStream out) throws IOException {
         out.writeUTF("");
         out.writeBoolean(false);
         out.writeBoolean(false);
     }
 
-    /** Passes over what stands behind the event. */
+    /** Skips the history fields that follow the event. */
     static void skip(DataInputStream in) throws IOException {
         in.skipBytes(in.readUnsignedShort());
         in.readBoolean();

@@ -5,14 +5,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The last messages of one session in a room: their numbers, and hashes of those that have none. Written on the thread that applies the
- * log, read by any.
+ * Detects duplicates among the recent messages of one session in a room. It remembers their sequence numbers, and
+ * hashes of the messages that have no number. Written on the thread that applies the log; any thread may read it.
  */
 final class Lately {
-    /** More than clients send without an acknowledgement. */
+    /** Larger than the number of stanzas that clients send without an acknowledgement. */
     private static final int MOST = 128;
 
-    /** The last values, none of which is 0. */
+    /** A ring buffer of the most recent values. The value 0 marks an empty slot. */
     private static final class Ring {
         private static final AtomicLongArray EMPTY = new AtomicLongArray(MOST);
 
@@ -28,7 +28,7 @@ final class Lately {
             values.set(Math.floorMod(next.getAndIncrement(), MOST), value);
         }
 
-        /** 0 while it is empty. */
+        /** Returns 0 if the ring is empty. */
         long newest() {
             return values.get(Math.floorMod(next.get() - 1, MOST));
         }
@@ -37,7 +37,7 @@ final class Lately {
             return values.get(0) == 0;
         }
 
-        /** 0 until it is full. */
+        /** Returns 0 until the ring is full. */
         long oldest() {
             return values.get(Math.floorMod(next.get(), MOST));
         }
@@ -54,7 +54,10 @@ final class Lately {
 
     private final Ring numbers = new Ring();
     private final Ring hashes = new Ring();
-    /** Until so many new messages have come, some may come again; on the thread that applies the log. */
+    /**
+     * The number of further new messages during which duplicates are possible. Used only on the thread that applies the
+     * log.
+     */
     private int doubtful;
 
     private static long hash(String id, byte[] content) {
@@ -63,14 +66,14 @@ final class Lately {
     }
 
     /**
-     * The session goes on with another node: its client says there again what it had no answer for, and the node before may still
-     * bring the same into the log.
+     * Records that the session has resumed on another node. The client resends its unacknowledged messages there, and
+     * the previous node may still commit the same messages.
      */
     void moves() {
         doubtful = 2 * MOST;
     }
 
-    /** The next one, in the order of the log; false when it has come again. */
+    /** Records the next message in log order. Returns false if it is a duplicate. */
     boolean isNew(int number, String id, byte[] content) {
         if (doubtful > 0) {
             if (contains(number, id, content)) {
@@ -91,12 +94,17 @@ final class Lately {
         return (int) numbers.newest();
     }
 
-    /** One with a number may have come first over a node that writes none. */
+    /**
+     * Also compares hashes, because the first copy of a numbered message may have been committed by an older node that
+     * writes no numbers.
+     */
     boolean contains(int number, String id, byte[] content) {
         return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
     }
 
-    /** What is older than all that are remembered counts as had. Numbers are compared as differences: they begin again. */
+    /**
+     * A number older than all remembered ones counts as seen. Numbers wrap around, so they are compared by difference.
+     */
     private boolean contains(int number) {
         int oldest = (int) numbers.oldest();
         return numbers.contains(number) || (oldest != 0 && number - oldest < 0);

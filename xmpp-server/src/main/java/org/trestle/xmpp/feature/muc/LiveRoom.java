@@ -16,7 +16,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
-/** A room as this node knows it: written on the thread that applies the log, read by any. */
+/** This node's in-memory view of a room. Written on the thread that applies the log; any thread may read it. */
 final class LiveRoom {
     private static final int CROWD = 50;
     private static final int MOST_EXPELLED = 128;
@@ -29,17 +29,23 @@ final class LiveRoom {
     private volatile @Nullable Speaker speaker;
     private volatile @Nullable Room room;
     private volatile People people = new People(Map.of(), Map.of());
-    /** Where the messages are that newcomers read, the oldest first. */
+    /** The key suffixes of the history rows, oldest first. */
     private final List<String> words = new ArrayList<>();
 
     private int surplus;
 
     private volatile @Nullable String destroyNotice;
 
-    /** Those who had to go, until they ask to enter again: their clients may not have noticed. */
+    /**
+     * The sessions that were removed from the room and have not asked to join again. Their clients may not have noticed
+     * the removal.
+     */
     private final Set<String> expelled = ConcurrentHashMap.newKeySet();
 
-    /** The names that were shown and are hidden now, or the other way round, until the others are told. */
+    /**
+     * The nicknames whose presence has changed from visible to hidden, or the reverse, and whose change has not been
+     * broadcast yet.
+     */
     private final Set<String> turned = ConcurrentHashMap.newKeySet();
 
     private final Faces faces = new Faces();
@@ -87,7 +93,10 @@ final class LiveRoom {
         return address.withResource(nick);
     }
 
-    /** His {@linkplain Room#idOf id}, of which the last one is kept: who speaks mostly goes on. */
+    /**
+     * Returns the sender's {@linkplain Room#idOf occupant ID}. The last result is cached, because consecutive messages
+     * often have the same sender.
+     */
     String idOfSpeaker(Room known, Jid who) {
         Speaker last = speaker;
         if (last == null || !last.jid.equals(who) || !last.salt.equals(known.salt())) {
@@ -97,7 +106,7 @@ final class LiveRoom {
         return last.id;
     }
 
-    /** Null when there is none of this name, or no longer. */
+    /** Returns null if the room does not exist. */
     @Nullable
     Room room() {
         return room;
@@ -113,7 +122,7 @@ final class LiveRoom {
         }
     }
 
-    /** Whether the others get his presence. */
+    /** Returns whether the occupant's presence is broadcast to the other occupants. */
     boolean shows(Occupant who) {
         Room known = room;
         return known == null || known.privacy().shows(who.role());
@@ -125,12 +134,15 @@ final class LiveRoom {
         }
     }
 
-    /** In the same order on each node. */
+    /** Returns the nicknames with a pending visibility change, in the same order on every node. */
     List<String> turned() {
         return turned.isEmpty() ? List.of() : turned.stream().sorted().toList();
     }
 
-    /** The others are told of him now; whether he has appeared or vanished since the last time. */
+    /**
+     * Clears the pending visibility change of a nickname, because its presence is about to be broadcast. Returns
+     * whether there was one.
+     */
     boolean takeTurned(String nick) {
         return turned.remove(nick);
     }
@@ -139,27 +151,30 @@ final class LiveRoom {
         return faces;
     }
 
-    /** All sessions, in the order in which they came. */
+    /** Returns all sessions, in the order in which they joined. */
     Collection<Occupant> occupants() {
         return people.byPlace.values();
     }
 
-    /** Whether so many are here that what happens at about the same time is told together. */
+    /**
+     * Returns whether the room is large enough that events which happen at about the same time are delivered in one
+     * batch.
+     */
     boolean isCrowd() {
         return people.byPlace.size() >= CROWD;
     }
 
-    /** One for each name: what the others see. */
+    /** Returns the primary session of each nickname, which is the one that other occupants see. */
     List<Occupant> names() {
         return occupants().stream().filter(Occupant::first).toList();
     }
 
-    /** All sessions of this name. */
+    /** Returns all sessions that share the nickname. */
     List<Occupant> sessions(String nick) {
         return occupants().stream().filter(each -> each.nick().equals(nick)).toList();
     }
 
-    /** The first session of this name. */
+    /** Returns the primary session of the nickname. */
     @Nullable
     Occupant called(String nick) {
         return people.byPlace.get(nick);
@@ -199,14 +214,15 @@ final class LiveRoom {
     }
 
     /**
-     * Somebody has said this, in the order of the log; false when the log has it twice, because his session went on with another node.
+     * Records a message in log order. Returns false if it is a duplicate, which can happen after its session has
+     * resumed on another node.
      */
     boolean said(Said said, int number) {
         return !people.bySession.containsKey(said.session())
                 || lately.computeIfAbsent(said.session(), who -> new Lately()).isNew(number, said.id(), said.content());
     }
 
-    /** The session of an occupant goes on with another node. */
+    /** Records that an occupant's session has resumed on another node. */
     void moves(String session) {
         lately.computeIfAbsent(session, who -> new Lately()).moves();
     }
@@ -217,14 +233,14 @@ final class LiveRoom {
         return known == null ? 0 : known.lastNumber();
     }
 
-    /** Whether the log has this message of the session already. */
+    /** Returns whether this message of the session has already been committed. */
     boolean hasSaid(String session, Message message, int number) {
         Lately known = lately.get(session);
         String id = message.id();
         return known != null && known.contains(number, id == null ? "" : id, Muc.cleaned(message));
     }
 
-    /** One more is kept for newcomers, at this place. */
+    /** Records that a history row with this key suffix has been written. */
     void kept(String place) {
         synchronized (words) {
             words.remove(place);
@@ -238,7 +254,7 @@ final class LiveRoom {
         }
     }
 
-    /** Returns the places of the oldest messages in the history. */
+    /** Returns the key suffixes of the oldest messages in the history. */
     List<String> oldest(int count) {
         synchronized (words) {
             return List.copyOf(words.subList(0, Math.min(count, words.size())));
@@ -246,8 +262,8 @@ final class LiveRoom {
     }
 
     /**
-     * What the next message takes away, where so many are kept: not more than two places, and others each time, because many can be on
-     * their way into the log at once.
+     * Returns the history rows that the next message deletes, given the configured history length. It returns at most
+     * two, and different ones on each call, because many messages can be in flight at once.
      */
     List<String> surplus(int kept) {
         synchronized (words) {
@@ -260,7 +276,10 @@ final class LiveRoom {
         }
     }
 
-    /** Whether it should have ended: its last two occupants went at the same moment, and each saw the other. */
+    /**
+     * Returns whether this is an empty temporary room. That happens if the last two occupants leave concurrently, so
+     * that neither is seen as the last.
+     */
     boolean isLeftOver() {
         Room known = room;
         return known != null && !known.config().persistent() && people.byPlace.isEmpty();

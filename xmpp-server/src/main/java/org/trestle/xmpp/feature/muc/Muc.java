@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** The words of XEP-0045, and what is put into stanzas of a room. */
+/** The namespaces of XEP-0045, and builders for the elements that a room adds to stanzas. */
 final class Muc {
     static final String NAMESPACE = "http://jabber.org/protocol/muc";
     static final String USER = NAMESPACE + "#user";
@@ -34,7 +34,10 @@ final class Muc {
         return Payload.of(content).with(more);
     }
 
-    /** When the room got it; {@code at} in ms. */
+    /**
+     * Returns a delay stamp for the time at which the room received a message; {@code at} is in milliseconds since the
+     * epoch.
+     */
     static Element delay(Jid room, long at) {
         return Element.of("delay", DELAY)
                 .attribute("from", room.toString())
@@ -42,7 +45,7 @@ final class Muc {
                 .build();
     }
 
-    /** {@code x} with what the room says of somebody, and why. */
+    /** Returns a {@code muc#user} element with an item, status codes and an optional further child. */
     static Element user(@Nullable Element item, Collection<Integer> codes, @Nullable Element more) {
         Element.Builder x = Element.of("x", USER).child(item);
         for (int code : codes) {

@@ -17,14 +17,17 @@ import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** XEP-0045: rooms, which belong to the whole cluster. */
+/**
+ * Multi-User Chat (XEP-0045). Builds and connects the parts of the room service. Rooms belong to the whole cluster, not
+ * to one node.
+ */
 public final class MucFeature implements Feature {
 
     private @Nullable Rooms rooms;
 
-    /** For features that are installed after this one. */
+    /** Returns the room API for features that are installed after this one. */
     public Rooms rooms() {
-        return Objects.requireNonNull(rooms, "rooms are installed first");
+        return Objects.requireNonNull(rooms, "the MUC feature must be installed first");
     }
 
     @Override

@@ -5,20 +5,27 @@ import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Somebody in a room, with one session.
+ * One session in a room.
  *
- * @param first an account can be here with several sessions under one name; one of them is what the others see of it
- * @param jid who it really is
- * @param session the session or connection that he is here with
- * @param presence what his last presence holds, without what the room adds
- * @param version of his row
+ * @param first whether this is the primary session. An account can join with several sessions under one nickname; other
+ *     occupants see only the presence of the primary one.
+ * @param jid the real JID
+ * @param session the ID of the client session or component connection
+ * @param presence the content of the last presence, without the elements that the room adds
+ * @param version the version of the occupant's row
  */
 public record Occupant(String nick, boolean first, Jid jid, String session, Role role, byte[] presence, long version) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
-    /** Between the name and the session of one that is not the first; no name has it. */
+    /**
+     * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
+     * character.
+     */
     private static final char ALSO = '\n';
 
-    /** Where his row is: there is one first session of each name. */
+    /**
+     * Returns the suffix of the row's key. Each nickname has exactly one primary session, whose suffix is the nickname
+     * itself.
+     */
     String place() {
         return first ? nick : nick + ALSO + session;
     }

@@ -8,16 +8,16 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The stanza that has caused the events of a row.
+ * Identifies the stanza that caused the events of a row.
  *
- * @param session that has sent a presence with an id; else empty
- * @param id of that presence
- * @param number of a message among the stanzas of its session; 0 for none
+ * @param session the sender's session if the stanza was a presence with an ID; otherwise empty
+ * @param id the ID of that presence
+ * @param number the sequence number of a message among the stanzas of its session; 0 if there is none
  */
 record Origin(String session, String id, int number) {
     static final Origin NONE = new Origin("", "", 0);
 
-    /** A longer one is not reflected: it must keep nobody from leaving. */
+    /** A longer ID is not reflected, so that an oversized ID cannot prevent an occupant from leaving. */
     private static final int LONGEST_ID = 1024;
 
     static Origin of(Stanza presence, String session) {
@@ -25,7 +25,7 @@ record Origin(String session, String id, int number) {
         return id == null || id.length() > LONGEST_ID || presence.isError() ? NONE : new Origin(session, id, 0);
     }
 
-    /** The presence as he gets it: with the id that he has given it, if it is his. */
+    /** Returns the stanza for one recipient. The sender of a presence gets it back with its original ID. */
     @Nullable
     Stanza reflected(@Nullable Stanza stanza, Occupant to) {
         return stanza instanceof Presence own && to.session().equals(session)

@@ -8,16 +8,19 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The part of a list that somebody has asked for (XEP-0059).
+ * The requested page of a result set (XEP-0059).
  *
- * @param from the place of its first item in {@code all}
- * @param to the place behind its last one
- * @param backwards whether the asker pages towards the beginning
+ * @param from the index in {@code all} of the first item
+ * @param to the index after the last item
+ * @param backwards whether the requester pages towards the beginning
  */
 public record Page<T>(List<T> all, Function<T, String> id, int from, int to, boolean backwards) {
     public static final String NAMESPACE = "http://jabber.org/protocol/rsm";
 
-    /** Of those among {@code known} that are {@code wanted}; it may begin or end at one that is not. */
+    /**
+     * Returns a page of the items in {@code known} that match {@code wanted}. The request may use an item that does not
+     * match as its boundary.
+     */
     public static <T> Page<T> of(Element query, List<T> known, Predicate<T> wanted, Function<T, String> id)
             throws Refused {
         String after = text(query, "after");
@@ -35,10 +38,10 @@ public record Page<T>(List<T> all, Function<T, String> id, int from, int to, boo
         return (int) known.stream().limit(first).filter(wanted).count();
     }
 
-    /** Where this one is among them. */
+    /** Returns the index of an ID, or refuses the request if the ID is unknown. */
     public static int place(List<String> ids, String id) throws Refused {
         int place = ids.indexOf(id);
-        Refused.when(place < 0, Condition.ITEM_NOT_FOUND, "there is nothing with this id, or no longer");
+        Refused.when(place < 0, Condition.ITEM_NOT_FOUND, "no item with this ID exists");
         return place;
     }
 
@@ -52,14 +55,14 @@ public record Page<T>(List<T> all, Function<T, String> id, int from, int to, boo
         String text = text(query, name);
         try {
             int number = text == null ? usual : Integer.parseInt(text);
-            Refused.when(number < 0, Condition.BAD_REQUEST, name + " is a number from 0");
+            Refused.when(number < 0, Condition.BAD_REQUEST, name + " must not be negative");
             return number;
         } catch (NumberFormatException unreadable) {
-            throw new Refused(Condition.BAD_REQUEST, name + " is a number");
+            throw new Refused(Condition.BAD_REQUEST, name + " must be a number");
         }
     }
 
-    /** Cut at the end that the asker pages towards. */
+    /** Limits the size of the page by cutting the end towards which the requester pages. */
     public Page<T> atMost(int items) {
         int size = Math.min(items, to - from);
         return backwards ? new Page<>(all, id, to - size, to, true) : new Page<>(all, id, from, from + size, false);
@@ -69,12 +72,12 @@ public record Page<T>(List<T> all, Function<T, String> id, int from, int to, boo
         return all.subList(from, to);
     }
 
-    /** Whether there is no further one in the asker's direction. */
+    /** Returns whether this is the last page in the direction of paging. */
     public boolean isLast() {
         return backwards ? from == 0 : to == all.size();
     }
 
-    /** What tells the asker where he is. */
+    /** Returns the {@code set} element that describes this page to the requester. */
     public Element set() {
         Element.Builder set = Element.of("set", NAMESPACE);
         if (from < to) {

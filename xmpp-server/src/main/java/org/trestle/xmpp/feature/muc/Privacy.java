@@ -6,11 +6,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What the people of a room get from each other (XEP-0045 7.2.2, 7.5, 9.5), in the words of its form.
+ * The privacy settings of a room (XEP-0045 7.2.2, 7.5, 9.5), with the values that the configuration form uses.
  *
- * @param whispers who may send private messages: one of {@link #WHISPERS}
- * @param shown the {@link #ROLES} whose presence the others get
- * @param listers those of {@link #LISTERS} who get the member list of a semi-anonymous room, beside those who run it
+ * @param whispers who may send private messages; one of {@link #WHISPERS}
+ * @param shown the {@link #ROLES} whose presence is broadcast
+ * @param listers the {@link #LISTERS} that may retrieve the member list of a semi-anonymous room, besides
+ *     administrators and owners
  */
 record Privacy(String whispers, List<String> shown, List<String> listers) {
     static final List<String> WHISPERS = List.of("anyone", "participants", "moderators", "none");

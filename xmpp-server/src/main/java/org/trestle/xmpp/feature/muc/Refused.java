@@ -8,7 +8,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** A room does not do what it was asked. */
+/** Signals that a room refuses a request. It carries the stanza error for the sender. */
 public final class Refused extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -27,7 +27,7 @@ public final class Refused extends Exception {
         return error;
     }
 
-    /** Clients know by the element {@code x} that it is their entering which has failed (XEP-0045 7.2). */
+    /** Returns the error reply. Clients recognize a failed join by the {@code x} element (XEP-0045 7.2). */
     @Nullable
     Stanza answer(Stanza to) {
         if (to instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
@@ -37,14 +37,14 @@ public final class Refused extends Exception {
         return error.error(to);
     }
 
-    /** Throws it when {@code refused}. */
+    /** Throws if {@code refused} is true. */
     public static void when(boolean refused, Condition condition, String text) throws Refused {
         if (refused) {
             throw new Refused(condition, text);
         }
     }
 
-    /** Throws it when there is a reason. */
+    /** Throws if the error is not null. */
     static void because(@Nullable StanzaError why) throws Refused {
         if (why != null) {
             throw new Refused(why);

@@ -38,17 +38,19 @@ final class Registration {
     private Room open(LiveRoom live, Jid asker) throws Refused {
         Room room = RoomEntry.room(live);
         Refused.when(
-                book.rules(live).areMeetings(), Condition.SERVICE_UNAVAILABLE, "a meeting has no members to register");
+                book.rules(live).areMeetings(),
+                Condition.SERVICE_UNAVAILABLE,
+                "meeting rooms do not support registration");
         Refused.when(
                 room.affiliation(asker) == Affiliation.OUTCAST, Condition.NOT_ALLOWED, "you are banned from this room");
         Refused.when(
                 room.locked() && room.affiliation(asker) != Affiliation.OWNER,
                 Condition.ITEM_NOT_FOUND,
-                "this room is not open yet; its owner has to configure it first");
+                "this room is locked until its owner has configured it");
         return room;
     }
 
-    /** What is wanted of him, or the name that he has already. */
+    /** Returns the registration form, or the reserved nickname if the user is already registered. */
     Element form(LiveRoom live, Jid asker) throws Refused {
         open(live, asker);
         Element.Builder query = Element.of("query", NAMESPACE);
@@ -58,28 +60,34 @@ final class Registration {
                     .child("username", known)
                     .build();
         }
-        String title = "Become a member of this room";
-        Field name = new Field(NAME, Kind.TEXT_SINGLE, "Your name in this room", true, List.of(), List.of());
+        String title = "Register with this room";
+        Field name = new Field(NAME, Kind.TEXT_SINGLE, "Room nickname", true, List.of(), List.of());
         return query.child("instructions", title)
                 .child(DataForm.of(DataForm.Type.FORM, TYPE, title, null, List.of(name))
                         .element())
                 .build();
     }
 
-    /** {@code afterwards}: those who run the room are asked. */
+    /**
+     * Handles a submitted form or a cancellation. Approval requests for the administrators are added to
+     * {@code afterwards}.
+     */
     @Nullable
     Change take(LiveRoom live, Element query, Jid asker, List<Message> afterwards) throws Refused {
         Room room = open(live, asker);
         if (query.child("remove", NAMESPACE) != null) {
             Affiliation now = room.affiliation(asker);
             return now == Affiliation.MEMBER
-                    ? powers.affiliate(live, asker, Affiliation.NONE, change -> {}) // his name goes with it
+                    ? powers.affiliate(
+                            live, asker, Affiliation.NONE, change -> {}) // This also releases the reserved nickname.
                     : powers.affiliate(live, asker, now, change -> names.forget(change, live.address(), asker));
         }
         book.limits().requireAccount(asker, "register with a room");
         Element x = query.child("x", DataForm.NAMESPACE);
         DataForm form = Refused.without(
-                x == null ? null : DataForm.read(x), Condition.BAD_REQUEST, "this needs the room's form");
+                x == null ? null : DataForm.read(x),
+                Condition.BAD_REQUEST,
+                "the request must contain the registration form");
         RoomConfig config = room.config();
         boolean member = room.affiliation(asker).atLeast(Affiliation.MEMBER);
         List<Role> roles = live.occupants().stream()
@@ -94,7 +102,8 @@ final class Registration {
         if (member || !(config.membersOnly() || config.moderated() || roles.contains(Role.VISITOR))) {
             return register(live, room, asker, name);
         }
-        // The words are for clients without forms, and make it a message that waits for who is away.
+        // The body serves clients without form support, and causes the message to be stored for an offline
+        // administrator.
         Element words = Element.of("body", Namespaces.CLIENT)
                 .text(asker.bare() + " wants to become a member of this room, as " + name + ".")
                 .build();
@@ -127,31 +136,33 @@ final class Registration {
     private static DataForm question(Jid who, String name) {
         List<Field> fields = new ArrayList<>(List.of(
                 Field.of(Kind.JID_SINGLE, WHO, "Address", who.bare().toString()),
-                Field.of(Kind.TEXT_SINGLE, NAME, "Name in the room", name),
-                Field.of(Kind.BOOLEAN, ALLOW, "May become a member", "0")));
+                Field.of(Kind.TEXT_SINGLE, NAME, "Room nickname", name),
+                Field.of(Kind.BOOLEAN, ALLOW, "Approve the registration", "0")));
         return DataForm.of(
                 DataForm.Type.FORM,
                 TYPE,
-                "Somebody wants to become a member",
-                "To let this person into the room, accept.",
+                "Registration request",
+                "To make this user a member of the room, approve the request.",
                 fields);
     }
 
-    /** What somebody who runs the room has answered to the question. */
+    /** Handles an administrator's reply to an approval request. */
     @Nullable
     Change answered(LiveRoom live, DataForm form, Jid from) throws Refused {
         Room room = RoomEntry.room(live);
         Refused.when(
                 !room.affiliation(from).atLeast(Affiliation.ADMIN),
                 Condition.FORBIDDEN,
-                "only those who run this room decide who becomes a member");
+                "only administrators and owners may approve registrations");
         String allow = form.value(ALLOW);
         if (!"1".equals(allow) && !"true".equals(allow)) {
             return null;
         }
         String who = form.value(WHO);
         Jid whom = Refused.without(
-                who == null ? null : Jid.parse(who), Condition.JID_MALFORMED, WHO + " says who becomes a member");
+                who == null ? null : Jid.parse(who),
+                Condition.JID_MALFORMED,
+                WHO + " must contain the JID of the new member");
         return register(live, room, whom, name(live, whom, form));
     }
 }

@@ -4,11 +4,11 @@ import java.time.Instant;
 import org.trestle.xmpp.stanza.Payload;
 
 /**
- * A room takes a message back.
+ * The retraction of a message by the room.
  *
- * @param target its {@code stanza-id}
- * @param id of the message with the notice
- * @param notice what the room says to all, and keeps for those who come later
- * @param tombstone what the archive has in the place of its content
+ * @param target the {@code stanza-id} of the retracted message
+ * @param id the ID of the message that carries the notice
+ * @param notice the content that the room broadcasts and stores in its history
+ * @param tombstone the content that replaces the retracted message in the archive
  */
 public record Retraction(String target, String id, Instant at, Payload notice, Payload tombstone) {}

@@ -3,9 +3,9 @@ package org.trestle.xmpp.feature.muc;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What an occupant may do while he is in a room (XEP-0045 5.1), the lowest first. */
+/** An occupant's privileges for the duration of a visit (XEP-0045 5.1). Ordered from lowest to highest. */
 public enum Role {
-    /** Not in the room. */
+    /** The user is not in the room. */
     NONE,
     VISITOR,
     PARTICIPANT,

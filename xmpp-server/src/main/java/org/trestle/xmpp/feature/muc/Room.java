@@ -14,12 +14,12 @@ import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * What a room is, whoever is in it.
+ * The stored state of a room, without its occupants.
  *
- * @param affiliations by bare Jid; who is not there has none
- * @param locked until its owner has said how it is to be (XEP-0045 10.1)
- * @param salt makes the ids of occupants (XEP-0421) those of this room
- * @param version of the row that it was read from, or made of: it is written only over that one
+ * @param affiliations the affiliations by bare JID; a user without an entry has none
+ * @param locked true until the owner has submitted the initial configuration (XEP-0045 10.1)
+ * @param salt makes the occupant IDs (XEP-0421) specific to this room
+ * @param version the version of the row from which this value derives; a write is conditional on that version
  */
 record Room(
         RoomConfig config,
@@ -31,16 +31,16 @@ record Room(
         long version) {
 
     /**
-     * What the room is about now.
+     * The current subject.
      *
-     * @param nick who said so
-     * @param at in ms
+     * @param nick the nickname of the occupant who set it
+     * @param at the time of the change, in milliseconds since the epoch
      */
     record Subject(String nick, byte[] content, long at) {}
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** What one row can hold, with room to spare. */
+    /** This many affiliations fit into one row with a safety margin. */
     static final int MOST_AFFILIATIONS = 5000;
 
     Room {
@@ -52,11 +52,11 @@ record Room(
         if (own != null) {
             return own;
         }
-        // XEP-0045 9.2: with a domain all its people are banned who have no affiliation of their own.
+        // XEP-0045 9.2: the ban of a domain applies to all of its users who have no affiliation of their own.
         return affiliations.get(who.domain()) == Affiliation.OUTCAST ? Affiliation.OUTCAST : Affiliation.NONE;
     }
 
-    /** Whether he may be in it, however he has come in. */
+    /** Returns whether the user's affiliation allows it to be in the room, regardless of how it joined. */
     boolean admits(Jid who) {
         Affiliation affiliation = affiliation(who);
         return affiliation != Affiliation.OUTCAST && (!config.membersOnly() || affiliation.atLeast(Affiliation.MEMBER));
@@ -100,7 +100,7 @@ record Room(
         return OccupantIds.of(salt, who);
     }
 
-    /** Nobody can guess it, and it tells nothing of the ids of occupants. */
+    /** Returns an unguessable ID of this room, which reveals nothing about the occupant IDs. */
     String identity() {
         return UUID.nameUUIDFromBytes(("identity " + salt).getBytes(StandardCharsets.UTF_8))
                 .toString();
@@ -123,7 +123,7 @@ record Room(
                 out.writeInt(subject.content().length);
                 out.write(subject.content());
             }
-            privacy.write(out); // last: a row may end before it, and older nodes stop there
+            privacy.write(out); // This must come last: rows of older releases end before it.
         });
     }
 

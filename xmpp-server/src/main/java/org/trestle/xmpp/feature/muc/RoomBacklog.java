@@ -43,14 +43,14 @@ final class RoomBacklog {
         return STANZA_OVERHEAD_BYTES + stanza.footprint() + (long) stanza.payload().length;
     }
 
-    /** Refuses a stanza for which the backlog has no room. */
+    /** Refuses a stanza that does not fit into the backlog. */
     void admit(Stanza stanza, Endpoint sender) throws Refused {
         long weight = weight(stanza);
         long waiting = senders.getOrDefault(sender.id(), 0L);
         if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
             return;
         }
-        // A sender that goes on despite backpressure is the first to be refused.
+        // A sender that keeps sending despite backpressure is the first to be refused.
         boolean flooding = waiting > BACKPRESSURE_SENDER_BYTES && sender.priority() != Priority.RESERVED;
         if (budget.admits(weight, flooding ? Priority.UNAUTHENTICATED : sender.priority())) {
             return;

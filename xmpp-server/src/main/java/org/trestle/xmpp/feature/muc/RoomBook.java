@@ -25,21 +25,23 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The rooms of the cluster: three tables, whose rows it reads and writes, and what this node knows of them. A room's row has its
- * Jid as key; those of occupants and events have a slash behind it, and the nick, or the place of the event.
+ * Reads and writes the three replicated tables of rooms, and maintains this node's in-memory view of them.
+ *
+ * <p>The key of a room's row is the room JID. The keys of occupants and events append a slash and then the nickname or
+ * the event's key suffix.
  */
 final class RoomBook {
     static final String ROOMS = "rooms";
     static final String OCCUPANTS = "room-occupants";
     static final String EVENTS = "room-events";
 
-    /** The place of what no newcomer reads. */
+    /** The key suffix of the row for transient events, which are not stored in the history. */
     static final String PASSING = "-";
 
     private final Tables tables;
     private final Unsaid unsaid;
     private volatile @Nullable RoomLimits limits;
-    /** What is read at the start and what the log brings take turns. */
+    /** Serializes the initial scan of the tables with the changes that arrive from the log. */
     private final ReentrantLock reading = new ReentrantLock();
 
     private final List<RoomListener> listeners = new CopyOnWriteArrayList<>();
@@ -53,7 +55,10 @@ final class RoomBook {
         this.unsaid = new Unsaid(tables, timers, registry);
     }
 
-    /** {@code told} gets the events of each entry, on the thread that applies the log, when the room is as they say. */
+    /**
+     * Starts to follow the tables. {@code told} receives the event row of each log entry on the thread that applies the
+     * log, after the room has been updated.
+     */
     Subscription follow(BiConsumer<LiveRoom, Row> told) {
         List<Subscription> all = List.of(
                 tables.watch(ROOMS, (before, after) -> reread(key(before, after))),
@@ -63,7 +68,7 @@ final class RoomBook {
                     if (after != null) {
                         LiveRoom known = rooms.get(roomOf(after.key()));
                         told.accept(
-                                known == null // it has ended with this entry
+                                known == null // This entry has ended the room.
                                         ? new LiveRoom(BareJid.of(roomOf(after.key())))
                                         : known,
                                 after);
@@ -86,7 +91,7 @@ final class RoomBook {
         return () -> all.forEach(Subscription::close);
     }
 
-    /** Something that newcomers read is there, or is no longer. */
+    /** Records that a history row has been written or deleted. */
     private void words(String key, boolean there) {
         String place = after(key);
         reading.lock();
@@ -120,7 +125,9 @@ final class RoomBook {
                 || table.startsWith(Rooms.BELONGINGS);
     }
 
-    /** Returns whether a key of {@link #EVENTS} is that of the events which are not kept in the history. */
+    /**
+     * Returns whether a key of {@link #EVENTS} belongs to the transient events, which are not stored in the history.
+     */
     static boolean isPassing(String key) {
         return key.endsWith("/" + PASSING);
     }
@@ -131,7 +138,7 @@ final class RoomBook {
         return slash < 0 ? key : key.substring(0, slash);
     }
 
-    /** Takes what the table says now: what is read at the start and what changes may come in any order. */
+    /** Reads the current row, because the initial scan and change notifications may arrive in any order. */
     private void reread(String key) {
         reading.lock();
         try {
@@ -180,7 +187,7 @@ final class RoomBook {
         forget(live);
     }
 
-    /** Those that this session is in. */
+    /** Returns the rooms that the session is in. */
     Set<LiveRoom> roomsOf(String session) {
         return bySession.getOrDefault(session, Set.of());
     }
@@ -195,7 +202,7 @@ final class RoomBook {
         }
     }
 
-    /** The room of this address, or one that is not there yet. */
+    /** Returns the room at this address, or an empty placeholder if it does not exist. */
     LiveRoom at(BareJid address) {
         LiveRoom known = rooms.get(address.toString());
         return known == null ? new LiveRoom(address) : known;
@@ -222,12 +229,12 @@ final class RoomBook {
         rules = byDomain;
     }
 
-    /** Whether it is to end: nobody is in it, and nobody is expected. */
+    /** Returns whether the room should be deleted: it is temporary and empty, and its rules expect nobody to return. */
     boolean isLeftOver(LiveRoom live) {
         return live.isLeftOver() && !rules(live).isAwaited(live.address());
     }
 
-    /** Whether a feature has given this domain rooms. */
+    /** Returns whether a feature provides rooms on this domain. */
     boolean hasRules(String domain) {
         return rules.apply(domain) != null;
     }
@@ -261,7 +268,7 @@ final class RoomBook {
         return unsaid;
     }
 
-    /** The limits read this book, so they are set after it has been created. */
+    /** The limits depend on this store, so they are set after it has been created. */
     void limits(RoomLimits own) {
         limits = own;
     }
@@ -274,7 +281,7 @@ final class RoomBook {
         return rooms.values();
     }
 
-    // What is written.
+    // The following methods add writes to a change.
 
     void put(Change.Builder change, LiveRoom live, Room room) {
         change.put(ROOMS, live.address().toString(), room.encode(), room.version());
@@ -299,7 +306,10 @@ final class RoomBook {
         more.ops().forEach(op -> change.put(op.table(), op.key(), op.value()));
     }
 
-    /** {@code version} is that of the row that it takes the place of; {@link Change#ABSENT} for a newcomer. */
+    /**
+     * Writes an occupant. {@code version} is the version of the row to replace, or {@link Change#ABSENT} for a new
+     * occupant.
+     */
     void put(Change.Builder change, LiveRoom live, Occupant occupant, long version) {
         change.put(OCCUPANTS, live.address() + "/" + occupant.place(), occupant.encode(), version);
     }
@@ -336,12 +346,12 @@ final class RoomBook {
         return Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
     }
 
-    /** A message for which the one with this key goes, and not the oldest. */
+    /** Sends a message and adds it to the history in place of the row with this key, instead of the oldest row. */
     void sayInstead(Change.Builder change, LiveRoom live, Kept said, String key) {
         change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + place(), said.encode());
     }
 
-    /** The place in the log of the last thing that has happened in a room. */
+    /** Returns the log index of the room's most recent event. */
     long latest(LiveRoom live) {
         return tables.rows(EVENTS, live.address() + "/").stream()
                 .mapToLong(Row::version)
@@ -349,9 +359,12 @@ final class RoomBook {
                 .orElse(0);
     }
 
-    /** The messages that are kept, in no order; for a while some more than newcomers read. */
+    /**
+     * Returns the history rows in no particular order. There may temporarily be more than the configured history
+     * length.
+     */
     List<Row> history(LiveRoom live) {
-        Set<String> unheard = unsaid.keys(); // first: a key leaves these only after its row has gone
+        Set<String> unheard = unsaid.keys(); // Read first, because a key is unhidden only after its row is deleted.
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + PASSING) || unheard.contains(row.key()));
         return rows;

@@ -205,7 +205,7 @@ final class RoomCleanup implements AutoCloseable {
         ledger.review(address);
         Change.Builder change = Change.of();
         if (book.isLeftOver(live)) {
-            // Whoever joins in the meantime rewrites the room's row, so only one of the two changes applies.
+            // A concurrent join rewrites the room's row, so only one of the two changes applies.
             book.delete(change, live, room);
             book.tell(change, live, List.of());
             return change.build();

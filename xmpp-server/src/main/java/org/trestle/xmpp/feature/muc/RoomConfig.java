@@ -5,19 +5,19 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * What owners set for a room (XEP-0045 10.2).
+ * The settings that owners configure for a room (XEP-0045 10.2).
  *
- * @param language of what is said in it (RFC 5646), or empty
- * @param persistent it stays when nobody is in it
- * @param listed people find it without knowing its name
- * @param membersOnly others do not get in
- * @param moderated who is no member only listens at first
- * @param open everybody sees who the others really are, not only moderators
- * @param invites participants may invite, not only administrators
- * @param subjects participants may change the subject, not only moderators
- * @param password empty for none
- * @param most how many may be in it; 0 for any number
- * @param history how many messages a newcomer gets at most
+ * @param language the language of the discussion (RFC 5646), or empty
+ * @param persistent whether the room survives when its last occupant leaves
+ * @param listed whether the room is listed in service discovery
+ * @param membersOnly whether only members may join
+ * @param moderated whether non-members join as visitors
+ * @param open whether all occupants see real JIDs, not only moderators
+ * @param invites whether participants may invite, not only administrators
+ * @param subjects whether participants may change the subject, not only moderators
+ * @param password the password, or empty if there is none
+ * @param most the maximum number of occupants; 0 if the owner has set no limit
+ * @param history the maximum number of messages that a joining user receives
  */
 record RoomConfig(
         String name,
@@ -38,11 +38,11 @@ record RoomConfig(
     static final RoomConfig DEFAULT =
             new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
 
-    /** How a room for one meeting begins: it goes with the last one, and all see who the others are. */
+    /** The initial configuration of a meeting room: temporary, hidden and non-anonymous. */
     static final RoomConfig MEETING =
             new RoomConfig("", "", "", false, false, false, false, true, true, false, "", 0, 20);
 
-    /** What of this a room for a meeting can be. */
+    /** Returns this configuration with the settings that are fixed for meeting rooms. */
     RoomConfig ofMeeting() {
         return new RoomConfig(
                 name,

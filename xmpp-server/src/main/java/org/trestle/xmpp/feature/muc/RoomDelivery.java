@@ -18,32 +18,41 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Brings the stanzas of rooms from the thread that applies the log to the loops of their readers, one task for each loop, and to the
- * copies of sessions with which this node goes on when theirs dies.
+ * Passes room stanzas from the thread that applies the log to the event loops of their recipients, with one task per
+ * loop. It also adds them to the session replicas for which this node is the standby.
  */
 final class RoomDelivery {
-    /** Places between the first words of two events of one entry: what one event says to one of them fits in between. */
+    /**
+     * The distance between the positions of two events in one log entry. All stanzas that one event sends to one
+     * recipient fit into it.
+     */
     private static final int SPACE = 1 << 16;
 
-    /** So many readers on one loop make it worth to wait for the next message. */
+    /** With at least this many recipients on one loop, it pays to wait for the next message and write both together. */
     private static final int MANY = 8;
 
-    /** Milliseconds from one time that they are written to until the next: a little less than from one entry of a crowd to the next. */
+    /**
+     * The milliseconds between two batched writes. This is slightly less than the interval between the log entries of a
+     * large room.
+     */
     private static final int PERIOD = 15;
 
-    /** In a crowd others come at the same time: all are told of them together. */
+    /** Joins of a large room arrive in bursts, so their presence waits this long and is delivered in one batch. */
     private static final int CROWD_MILLIS = 20;
 
-    /** Events of one {@link Run}: others on its loop wait for it. */
+    /** The maximum number of events in one {@link Run}, because other work on the loop waits for it. */
     private static final int LONGEST = 32;
 
-    /** What one event becomes for each receiver; what is the same for all may leave out his address. */
+    /**
+     * Produces the stanza of one event for each recipient. A message that is the same for all recipients may omit the
+     * {@code to} address.
+     */
     interface Line {
         @Nullable
         Stanza to(Occupant receiver);
     }
 
-    /** The same for everybody, whoever he is. */
+    /** The same message for every recipient. */
     record Alike(Message message) implements Line {
         @Override
         public Stanza to(Occupant receiver) {
@@ -51,16 +60,19 @@ final class RoomDelivery {
         }
     }
 
-    /** When something is written, always behind what happened before. */
+    /** How long a write may be delayed. It always follows the writes of earlier events. */
     enum When {
         NOW,
-        /** With the next messages, where there are many readers. */
+        /** Batched with the next messages if there are many recipients. */
         SOON,
-        /** With whoever comes next. */
+        /** Batched with the next joins. */
         WITH_OTHERS
     }
 
-    /** Those {@code of} a room's occupants who are connected {@code here}, and those whose sessions are {@code kept} here. */
+    /**
+     * The occupants ({@code of}) that concern this node: those connected to it ({@code here}), and those whose session
+     * replicas it holds ({@code kept}).
+     */
     private record Audience(
             Collection<Occupant> of, long changes, Map<EventLoop, List<Reader>> here, List<Occupant> kept) {}
 
@@ -68,10 +80,10 @@ final class RoomDelivery {
     private final RouteHooks hooks;
     private final RoomPace pace;
 
-    /** Those whose readers are to be told of what this entry has brought. */
+    /** The loops that have stanzas queued from the current log entry and have not been scheduled yet. */
     private final Set<EventLoop> waiting = new HashSet<>();
 
-    /** Where the log says what is being told. */
+    /** The log index of the event being delivered. */
     private long entry;
 
     private int place;
@@ -79,10 +91,10 @@ final class RoomDelivery {
     /** The real address of the occupant who has caused the current event; null if the room has. */
     private @Nullable Jid author;
 
-    /** That of the event before. */
+    /** The audience of the previous event. */
     private @Nullable Audience last;
 
-    /** Those for that audience that may still grow. */
+    /** The batches for that audience that can still accept events. */
     private final Map<EventLoop, Run> runs = new LinkedHashMap<>();
 
     RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
@@ -92,7 +104,7 @@ final class RoomDelivery {
         endpoints.logOrder((loop, task) -> plan(loop, task, When.NOW));
     }
 
-    /** The events that follow stand there in the log. */
+    /** Sets the log index of the events that follow. */
     void entry(long version) {
         entry = version;
         place = 0;
@@ -108,7 +120,7 @@ final class RoomDelivery {
         author = who == null ? null : who.jid();
     }
 
-    /** Nothing more comes for now. */
+    /** Schedules the queued batches, because no further log entries are ready to be applied. */
     void settled() {
         endRuns();
         waiting.forEach(loop -> pace.plan(loop, PERIOD));
@@ -136,7 +148,7 @@ final class RoomDelivery {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // a room has another collection after each change
+    @SuppressWarnings("ReferenceEquality") // A room replaces the collection on each change.
     private Audience audience(Collection<Occupant> occupants) {
         Audience known = last;
         long changes = endpoints.changes();
@@ -159,7 +171,7 @@ final class RoomDelivery {
         return found;
     }
 
-    /** Whether he is connected to this node, or this node goes on with his session when his own one dies. */
+    /** Returns whether the occupant is connected to this node, or this node is the standby for its session. */
     boolean isTold(Occupant who) {
         return endpoints.get(who.session()) != null || endpoints.absent().keeps(who.session());
     }

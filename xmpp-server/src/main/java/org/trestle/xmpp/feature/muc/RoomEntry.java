@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Who comes into a room, stays in it under which name, and goes (XEP-0045 7.2, 7.6, 7.7, 7.14). */
+/** Handles joining a room, presence updates, nickname changes and leaving (XEP-0045 7.2, 7.6, 7.7, 7.14). */
 final class RoomEntry {
     private final RoomBook book;
     private final RoomNames names;
@@ -31,7 +31,10 @@ final class RoomEntry {
         this.names = names;
     }
 
-    /** A presence for a nick: of a newcomer, or of somebody who is here; null when he had to go and does not know. */
+    /**
+     * Handles available presence from a joining user or an occupant. Returns null if the sender was removed from the
+     * room and has not noticed.
+     */
     @Nullable
     Change available(LiveRoom live, Presence presence, String session, String nick, long now) throws Refused {
         RoomLimits.presence(presence.payload());
@@ -54,7 +57,7 @@ final class RoomEntry {
         }
         Change.Builder change = Change.of();
         book.put(change, live, present, known.version());
-        if (x != null) { // he has lost track of the room
+        if (x != null) { // The client is rejoining to resynchronize.
             book.tell(change, live, List.of(new Came(session, List.of(), HistoryRequest.of(x, now))), origin);
         } else if (known.first()) {
             book.tell(change, live, List.of(new Changed(nick, List.of(), Reason.NONE)), origin);
@@ -82,7 +85,8 @@ final class RoomEntry {
             Refused.because(rules.founding(live.address(), from));
             room = rules.areMeetings()
                     ? as(rules, live, founded(from, false, RoomConfig.MEETING, last), from)
-                    // Who does not know rooms with owners gets one as it is (XEP-0045 10.1.2).
+                    // A client that omits the MUC element gets an unlocked room with the default configuration
+                    // (XEP-0045 10.1.2).
                     : founded(from, x != null, RoomConfig.DEFAULT, last);
             String subject = rules.subject(live.address());
             if (subject != null) {
@@ -99,12 +103,12 @@ final class RoomEntry {
             room = as(rules, live, before, from);
             admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
-                room = room.with(from.bare().toString(), Affiliation.MEMBER); // the password let him in
+                room = room.with(from.bare().toString(), Affiliation.MEMBER); // Admitted by the password.
             }
         }
         Occupant namesake = live.called(nick);
-        // A client that comes back before its old session is known to have ended takes its place.
-        // A helper does so with any resource of its account.
+        // A client that returns before its old session is known to have ended replaces that session. A service account
+        // replaces a session with any resource.
         Occupant ghost = live.sessions(nick).stream()
                 .filter(each -> each.jid().equals(from)
                         || (rules.isHelper(from) && each.jid().bare().equals(from.bare())))
@@ -113,7 +117,7 @@ final class RoomEntry {
         Refused.when(
                 namesake != null && !namesake.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
-                "somebody in this room has this name already");
+                "this nickname is already in use in this room");
         // Rewriting the room's row makes concurrent joins conflict, and the loser checks the limit again.
         boolean contended = before != null && ghost == null && book.limits().checkOccupants(live, room, from);
         if (contended || !room.equals(before)) {
@@ -138,7 +142,7 @@ final class RoomEntry {
         return change.build();
     }
 
-    /** The room with the newcomer as what the rules say. */
+    /** Returns the room with the affiliation that the rules assign to the joining user. */
     private static Room as(RoomRules rules, LiveRoom live, Room room, Jid from) {
         Affiliation due = rules.isHelper(from) ? Affiliation.OWNER : rules.affiliation(live.address(), from);
         return due == null || due == room.affiliation(from)
@@ -146,7 +150,7 @@ final class RoomEntry {
                 : room.with(from.bare().toString(), due);
     }
 
-    /** {@code last}: the one of this name that is left over. */
+    /** Creates a room. {@code last} is the empty temporary room at this address that it replaces, if any. */
     private Room founded(Jid owner, boolean locked, RoomConfig config, @Nullable Room last) {
         byte[] salt = new byte[16];
         random.nextBytes(salt);
@@ -160,7 +164,7 @@ final class RoomEntry {
                 last == null ? Change.ABSENT : last.version());
     }
 
-    /** XEP-0045 7.2.5 to 7.2.11. */
+    /** Refuses a user who may not join (XEP-0045 7.2.5 to 7.2.11). */
     private void admit(LiveRoom live, Room room, Jid from, String nick, @Nullable Element x) throws Refused {
         Affiliation affiliation = room.affiliation(from);
         RoomConfig config = room.config();
@@ -169,22 +173,22 @@ final class RoomEntry {
         Refused.when(
                 room.locked() && affiliation != Affiliation.OWNER,
                 Condition.ITEM_NOT_FOUND,
-                "this room is not ready yet: its owner has to say how it is to be");
+                "this room is locked until its owner has configured it");
         Refused.when(affiliation == Affiliation.OUTCAST, Condition.FORBIDDEN, "you are banned from this room");
         Element given = x == null ? null : x.child("password", Muc.NAMESPACE);
         boolean knows = given != null && given.text().equals(config.password());
-        // To a meeting there are two ways: who was let in needs no password, and who knows it does not wait.
+        // A meeting has two ways in: an admitted user needs no password, and a user with the password skips the lobby.
         boolean either = rules.areMeetings()
                 && config.membersOnly()
                 && !config.password().isEmpty();
         Refused.when(
                 config.membersOnly() && !affiliation.atLeast(Affiliation.MEMBER) && !(either && knows),
                 Condition.REGISTRATION_REQUIRED,
-                "only members get into this room");
+                "only members may join this room");
         Refused.when(
                 !config.password().isEmpty() && affiliation != Affiliation.OWNER && !knows && !either,
                 Condition.NOT_AUTHORIZED,
-                "this room has a password, and it is another one");
+                "the password for this room is missing or wrong");
         Refused.when(
                 config.most() > 0
                         && live.called(nick) == null
@@ -201,10 +205,11 @@ final class RoomEntry {
         Room room = room(live);
         Refused.because(book.rules(live).naming(live.address(), present.nick(), known.jid()));
         free(live, present.nick(), known.jid());
+        Refused.when(book.rules(live).areMeetings(), Condition.NOT_ALLOWED, "nicknames cannot be changed in a meeting");
         Refused.when(
-                book.rules(live).areMeetings(), Condition.NOT_ALLOWED, "names do not change while a meeting lasts");
-        Refused.when(
-                live.called(present.nick()) != null, Condition.CONFLICT, "somebody in this room has this name already");
+                live.called(present.nick()) != null,
+                Condition.CONFLICT,
+                "this nickname is already in use in this room");
         Change.Builder change = Change.of();
         boolean still = remove(change, live, known);
         book.put(change, live, present, Change.ABSENT);
@@ -217,18 +222,18 @@ final class RoomEntry {
 
     private void free(LiveRoom live, String nick, Jid who) throws Refused {
         String seen = RoomNames.seen(nick);
-        Refused.when(seen.isEmpty(), Condition.JID_MALFORMED, "nobody would see this name");
+        Refused.when(seen.isEmpty(), Condition.JID_MALFORMED, "the nickname must contain a visible character");
         Refused.when(
                 live.occupants().stream()
                         .anyMatch(each -> !each.nick().equals(nick)
                                 && !each.jid().bare().equals(who.bare())
                                 && RoomNames.seen(each.nick()).equals(seen)),
                 Condition.CONFLICT,
-                "somebody in this room has a name that looks like this one");
+                "this nickname looks too similar to that of another occupant");
         Refused.when(
                 names.isTaken(live.address(), nick, who),
                 Condition.CONFLICT,
-                "this name belongs to a member of this room: take another one");
+                "this nickname is reserved by a member of this room; choose another one");
     }
 
     static Room room(LiveRoom live) throws Refused {
@@ -236,9 +241,9 @@ final class RoomEntry {
     }
 
     /**
-     * Somebody goes, of his own or not; null when he has gone already.
+     * Removes an occupant who leaves or is removed. Returns null if the session is not in the room.
      *
-     * @param content of his goodbye
+     * @param content the content of the unavailable presence
      */
     @Nullable
     Change leave(LiveRoom live, String session, byte[] content, List<Integer> codes, Origin origin) {
@@ -260,7 +265,9 @@ final class RoomEntry {
         return change.build();
     }
 
-    /** Of somebody who stays with another session the others see that one from now on. */
+    /**
+     * Returns the events of a departure. If another session keeps the nickname, its presence is broadcast from now on.
+     */
     private static List<RoomEvent> went(
             Occupant gone,
             boolean still,
@@ -272,7 +279,10 @@ final class RoomEntry {
         return still && gone.first() ? List.of(went, new Changed(gone.nick(), List.of(), Reason.NONE)) : List.of(went);
     }
 
-    /** Whether another session of his stays under this name, which is the first one then. */
+    /**
+     * Deletes a session. Returns whether another session keeps the nickname; that session then becomes the primary one
+     * if necessary.
+     */
     private boolean remove(Change.Builder change, LiveRoom live, Occupant gone) {
         Occupant heir = live.sessions(gone.nick()).stream()
                 .filter(each -> !each.session().equals(gone.session()))
@@ -287,7 +297,10 @@ final class RoomEntry {
         return heir != null;
     }
 
-    /** All go, and the room with them (XEP-0045 10.9); {@code more} says where to. */
+    /**
+     * Destroys the room and removes all occupants (XEP-0045 10.9). {@code more} is the {@code destroy} element, which
+     * may name an alternate room.
+     */
     Change destroy(LiveRoom live, Room room, Element more) {
         Change.Builder change = Change.of();
         destroy(change, live, room, more);
@@ -304,12 +317,12 @@ final class RoomEntry {
                 .bytes();
     }
 
-    /** To somebody who believes that he is in a room (XEP-0045 7.2.1). */
+    /** Returns the unavailable presence for a client that wrongly believes it is in a room (XEP-0045 7.2.1). */
     static Presence gone(FullJid as, Jid whom) {
         Element item = Element.of("item", Muc.USER)
                 .attribute("affiliation", Affiliation.NONE.word())
                 .attribute("role", Role.NONE.word())
-                .child("reason", "you are not in this room: enter it again")
+                .child("reason", "you are not in this room; join it again")
                 .build();
         return Presence.of(Presence.Type.UNAVAILABLE, as, whom, Muc.user(item, List.of(110, 307, 333), null));
     }

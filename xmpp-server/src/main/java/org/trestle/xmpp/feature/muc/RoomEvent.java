@@ -11,20 +11,20 @@ import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
-/** Something that the occupants of a room are told, in the order of the log. */
+/** An event that is delivered to the occupants of a room in log order. */
 sealed interface RoomEvent {
 
     /**
-     * A message to all.
+     * A groupchat message.
      *
-     * @param nick empty when the room says it
-     * @param session who had sent it: it counts only while this one has the nick
-     * @param occupant the sender's id in this room (XEP-0421)
-     * @param at in ms
+     * @param nick the sender's nickname; empty if the room itself sends the message
+     * @param session the sender's session; the message is delivered only if that session still holds the nickname
+     * @param occupant the sender's occupant ID (XEP-0421)
+     * @param at the time of receipt, in milliseconds since the epoch
      */
     record Said(String nick, String session, String occupant, String id, String lang, byte[] content, long at)
             implements RoomEvent {
-        /** Whether this is its sender, under the same name and with a voice. */
+        /** Returns whether the occupant is the sender, still has the same nickname, and has voice. */
         boolean mayBeSaidBy(@Nullable Occupant who) {
             return who != null
                     && who.session().equals(session)
@@ -33,25 +33,28 @@ sealed interface RoomEvent {
         }
     }
 
-    /** What somebody says by doing something: only those who are there now hear it. */
+    /**
+     * Returns a notification that is sent in an occupant's name as a side effect of its action. It is not stored in the
+     * history.
+     */
     static Said said(Room room, Occupant who, Element content) {
         byte[] bytes = Payload.of(content).bytes();
         return new Said(who.nick(), who.session(), room.idOf(who.jid()), "", "", bytes, 0);
     }
 
-    /** Somebody has come, or wants to be told everything again. */
+    /** An occupant has joined, or has rejoined to receive the room's state again. */
     record Came(String session, List<Integer> codes, HistoryRequest history) implements RoomEvent {}
 
-    /** Somebody says or is something else now. */
+    /** An occupant's presence, role or affiliation has changed. */
     record Changed(String nick, List<Integer> codes, Reason reason) implements RoomEvent {}
 
     /**
-     * Somebody has gone.
+     * An occupant has left or given up a nickname.
      *
-     * @param who as he was
-     * @param still another session of his has the name now: only he himself is told
-     * @param renamed the nick that he has now, or empty
-     * @param more what else stands in the goodbye, such as where to go instead: XML, or empty
+     * @param who the occupant before it left
+     * @param still whether another session keeps the nickname; if so, only the departing session is notified
+     * @param renamed the new nickname, or empty
+     * @param more additional XML for the unavailable presence, such as a {@code destroy} element, or empty
      */
     record Went(
             Occupant who,
@@ -64,10 +67,10 @@ sealed interface RoomEvent {
             String more)
             implements RoomEvent {}
 
-    /** The room is another one in some way (XEP-0045 10.2.1). */
+    /** The room's configuration has changed (XEP-0045 10.2.1). */
     record Reconfigured(List<Integer> codes) implements RoomEvent {}
 
-    /** Who did something to somebody, and why; empty when it is not said. */
+    /** The nickname of the occupant who performed an action, and the reason. Each is empty if it was not given. */
     record Reason(String actor, String text) {
         static final Reason NONE = new Reason("", "");
     }
@@ -157,7 +160,7 @@ sealed interface RoomEvent {
                         in.readUTF());
             }
             case 4 -> new Reconfigured(codes(in));
-            default -> throw new IOException("an event of kind " + kind);
+            default -> throw new IOException("unknown room event type " + kind);
         };
     }
 

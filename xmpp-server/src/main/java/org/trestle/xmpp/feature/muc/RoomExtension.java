@@ -8,40 +8,52 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 
-/** What a XEP adds to all rooms, whatever their {@link RoomRules}. On the loop of whoever asks: nothing may block. */
+/**
+ * The behavior that a XEP adds to all rooms, regardless of their {@link RoomRules}. The methods run on the requester's
+ * event loop and must not block.
+ */
 public interface RoomExtension {
-    /** What each room says it can do. */
+    /** Returns the features that every room advertises. */
     default List<String> features() {
         return List.of();
     }
 
-    /** What each service says its rooms can do. */
+    /** Returns the features that every room service advertises. */
     default List<String> serviceFeatures() {
         return List.of();
     }
 
-    /** What else this room says of itself (XEP-0128). */
+    /** Returns additional fields for the room's service discovery information (XEP-0128). */
     default List<Field> fields(BareJid room) {
         return List.of();
     }
 
-    /** Whether a request to a room with this element is for {@link #take}. */
+    /** Returns whether {@link #take} handles an IQ request to a room with this child element. */
     default boolean wants(Iq.Type type, Element request) {
         return false;
     }
 
-    /** Answers by {@link RoomQuery#read} or {@link RoomQuery#change}. */
+    /** Handles a request, and replies through {@link RoomQuery#read} or {@link RoomQuery#change}. */
     default void take(RoomQuery query) throws Refused {}
 
-    /** Whether the room itself says yes to this request of an occupant to his own name. */
+    /**
+     * Returns whether the room itself replies with a result when an occupant sends this request to its own occupant
+     * JID.
+     */
     default boolean confirms(Element request) {
         return false;
     }
 
-    /** Refuses what nobody may send through a room. Asked for each message, so it parses none without a cause. */
+    /**
+     * Refuses a message that must not pass through a room. This is called for every message, so it should avoid
+     * parsing.
+     */
     default void screen(Message message) throws Refused {}
 
-    /** What else stands in an invitation that a room passes on; {@code invite} is what the inviter has sent. */
+    /**
+     * Returns additional elements for an invitation that the room forwards. {@code invite} is the element that the
+     * inviter sent.
+     */
     default List<Element> invitation(BareJid room, Element invite, @Nullable String password) {
         return List.of();
     }

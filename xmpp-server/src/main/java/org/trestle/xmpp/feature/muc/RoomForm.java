@@ -13,7 +13,10 @@ import org.trestle.xmpp.form.Field.Kind;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** How owners see and set up a room (XEP-0045 10.1.3, 10.2, 15.5.3). A field that is left out stays as it was. */
+/**
+ * Builds and parses the room configuration form (XEP-0045 10.1.3, 10.2, 15.5.3). A field that is omitted keeps its
+ * value.
+ */
 final class RoomForm {
     private static final String TYPE = Muc.NAMESPACE + "#roomconfig";
     private static final String FIELD = "muc#roomconfig_";
@@ -21,38 +24,38 @@ final class RoomForm {
 
     private RoomForm() {}
 
-    /** {@code more}: what the rules of its service say of it, which nobody sets here. */
+    /** Builds the form. {@code more} contains read-only fields that the rules of the service add. */
     static DataForm of(Room room, boolean meeting, Map<String, String> more) {
         RoomConfig config = room.config();
         List<Field> fields = new ArrayList<>(List.of(
                 text("roomname", "Name", config.name()),
-                text("roomdesc", "What it is about", config.description()),
-                text("lang", "Language, such as en", config.language()),
-                flag("persistentroom", "It stays when nobody is in it", config.persistent()),
-                flag("publicroom", "People find it in the list of rooms", config.listed()),
-                flag("membersonly", "Only members get in", config.membersOnly()),
-                flag("moderatedroom", "Who is no member only listens at first", config.moderated()),
-                flag("allowinvites", "Everybody in it may invite others", config.invites()),
-                flag("changesubject", "Everybody in it may change its subject", config.subjects()),
+                text("roomdesc", "Description", config.description()),
+                text("lang", "Language (for example, en)", config.language()),
+                flag("persistentroom", "Make the room persistent", config.persistent()),
+                flag("publicroom", "List the room publicly", config.listed()),
+                flag("membersonly", "Allow only members to join", config.membersOnly()),
+                flag("moderatedroom", "Make the room moderated", config.moderated()),
+                flag("allowinvites", "Allow occupants to invite others", config.invites()),
+                flag("changesubject", "Allow occupants to change the subject", config.subjects()),
                 flag(
                         "passwordprotectedroom",
-                        "It has a password",
+                        "Require a password",
                         !config.password().isEmpty()),
-                Field.of(Kind.TEXT_PRIVATE, FIELD + "roomsecret", "The password", config.password()),
+                Field.of(Kind.TEXT_PRIVATE, FIELD + "roomsecret", "Password", config.password()),
                 Field.of(
                                 Kind.LIST_SINGLE,
                                 FIELD + "whois",
-                                "Who sees the addresses of the others",
+                                "Who may see real JIDs",
                                 config.open() ? "anyone" : "moderators")
                         .from(List.of(
                                 new Field.Option("Moderators", "moderators"), new Field.Option("Everybody", "anyone"))),
                 Field.of(
                                 Kind.LIST_SINGLE,
                                 FIELD + "maxusers",
-                                "How many may be in it",
+                                "Maximum number of occupants",
                                 config.most() == 0 ? "none" : Integer.toString(config.most()))
                         .from(sizes(config.most())),
-                text("historylength", "How many messages a newcomer reads", Integer.toString(config.history()))));
+                text("historylength", "Number of history messages", Integer.toString(config.history()))));
         if (!meeting) {
             fields.addAll(fields(room.privacy()));
         }
@@ -66,17 +69,17 @@ final class RoomForm {
                     List.of()));
         }
         more.forEach((name, value) -> fields.add(Field.of(Kind.TEXT_SINGLE, name, name, value)));
-        return DataForm.of(DataForm.Type.FORM, TYPE, "The room", null, fields);
+        return DataForm.of(DataForm.Type.FORM, TYPE, "Room configuration", null, fields);
     }
 
     private static List<Field> fields(Privacy privacy) {
         return List.of(
                 Field.of(Kind.LIST_SINGLE, FIELD + "allowpm", "Who may send private messages", privacy.whispers())
                         .from(options(Privacy.WHISPERS)),
-                several("presencebroadcast", "Whose presence the others get", privacy.shown(), Privacy.ROLES),
+                several("presencebroadcast", "Roles whose presence is broadcast", privacy.shown(), Privacy.ROLES),
                 several(
                         "getmemberlist",
-                        "Who gets the member list where addresses are hidden",
+                        "Who may retrieve the member list of a semi-anonymous room",
                         privacy.listers(),
                         Privacy.LISTERS));
     }
@@ -97,7 +100,7 @@ final class RoomForm {
         if (now > 0 && !SIZES.contains(now)) {
             all.add(new Field.Option(Integer.toString(now), Integer.toString(now)));
         }
-        all.add(new Field.Option("Any number", "none"));
+        all.add(new Field.Option("No limit", "none"));
         return all;
     }
 
@@ -116,10 +119,10 @@ final class RoomForm {
         return Field.of(Kind.BOOLEAN, FIELD + name, label, value ? "1" : "0");
     }
 
-    /** The room as the form wants it. */
+    /** Returns the room with the submitted form applied. */
     static Room read(DataForm form, Room before) throws Refused {
         RoomConfig was = before.config();
-        // Who gives a password and does not say whether there is one means that there is.
+        // A password without the passwordprotectedroom field turns password protection on.
         boolean locked = flag(
                 form,
                 "passwordprotectedroom",
@@ -128,12 +131,12 @@ final class RoomForm {
         Refused.when(
                 locked && password.isEmpty(),
                 Condition.NOT_ACCEPTABLE,
-                "a room with a password needs one, in muc#roomconfig_roomsecret");
+                "a password-protected room needs a password in muc#roomconfig_roomsecret");
         String whois = text(form, "whois", was.open() ? "anyone" : "moderators");
         Refused.when(
                 !List.of("anyone", "moderators").contains(whois),
                 Condition.NOT_ACCEPTABLE,
-                "muc#roomconfig_whois is anyone or moderators");
+                "muc#roomconfig_whois must be anyone or moderators");
         RoomConfig config = new RoomConfig(
                 text(form, "roomname", was.name()),
                 text(form, "roomdesc", was.description()),
@@ -156,13 +159,15 @@ final class RoomForm {
             }
         }
         Refused.when(
-                !room.affiliations().containsValue(Affiliation.OWNER), Condition.CONFLICT, "a room needs an owner");
+                !room.affiliations().containsValue(Affiliation.OWNER),
+                Condition.CONFLICT,
+                "a room must have at least one owner");
         return room;
     }
 
     private static Privacy privacy(DataForm form, Privacy was) throws Refused {
         List<String> whispers = chosen(form, "allowpm", List.of(was.whispers()), Privacy.WHISPERS);
-        Refused.when(whispers.size() != 1, Condition.NOT_ACCEPTABLE, FIELD + "allowpm has one value");
+        Refused.when(whispers.size() != 1, Condition.NOT_ACCEPTABLE, FIELD + "allowpm must have exactly one value");
         return new Privacy(
                 whispers.get(0),
                 chosen(form, "presencebroadcast", was.shown(), Privacy.ROLES),
@@ -178,7 +183,7 @@ final class RoomForm {
         Refused.when(
                 values.stream().anyMatch(each -> !each.isEmpty() && !all.contains(each)),
                 Condition.NOT_ACCEPTABLE,
-                FIELD + name + " takes " + String.join(", ", all));
+                FIELD + name + " accepts only these values: " + String.join(", ", all));
         return all.stream().filter(values::contains).toList();
     }
 
@@ -186,7 +191,7 @@ final class RoomForm {
         Set<String> wanted = new LinkedHashSet<>();
         for (String account : accounts) {
             if (!account.isBlank()) {
-                Jid jid = Refused.without(Jid.parse(account), Condition.JID_MALFORMED, account + " is no address");
+                Jid jid = Refused.without(Jid.parse(account), Condition.JID_MALFORMED, account + " is not a valid JID");
                 wanted.add(jid.bare().toString());
             }
         }
@@ -214,7 +219,7 @@ final class RoomForm {
         return switch (value.trim().toLowerCase(Locale.ROOT)) {
             case "1", "true" -> true;
             case "0", "false" -> false;
-            default -> throw new Refused(Condition.NOT_ACCEPTABLE, FIELD + name + " is 1 or 0");
+            default -> throw new Refused(Condition.NOT_ACCEPTABLE, FIELD + name + " must be 1 or 0");
         };
     }
 
@@ -228,10 +233,10 @@ final class RoomForm {
         }
         try {
             int number = Integer.parseInt(value.trim());
-            Refused.when(number < 0, Condition.NOT_ACCEPTABLE, FIELD + name + " is a number from 0");
+            Refused.when(number < 0, Condition.NOT_ACCEPTABLE, FIELD + name + " must not be negative");
             return Math.min(number, most);
         } catch (NumberFormatException unreadable) {
-            throw new Refused(Condition.NOT_ACCEPTABLE, FIELD + name + " is a number, or none");
+            throw new Refused(Condition.NOT_ACCEPTABLE, FIELD + name + " must be a number or none");
         }
     }
 }

@@ -8,7 +8,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 
-/** Messages to a room that are forms: somebody asks for a voice, or is given one, or becomes a member. */
+/**
+ * Dispatches the data forms that are sent to a room in messages: voice requests, their approvals, and approvals of
+ * registrations.
+ */
 final class RoomForms {
     private final VoiceRequests voices;
     private final Registration registration;
@@ -18,7 +21,7 @@ final class RoomForms {
         this.registration = registration;
     }
 
-    /** The form in a message, when it is one of these; else null. */
+    /** Returns the form in a message if it has one of the supported types, and otherwise null. */
     static @Nullable DataForm in(Message message) {
         Element x = message.child("x", DataForm.NAMESPACE);
         DataForm form = x == null ? null : DataForm.read(x);

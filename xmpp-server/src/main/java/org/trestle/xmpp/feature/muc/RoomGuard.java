@@ -21,9 +21,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoints;
 
 /**
- * Takes those out of rooms whose session has ended without a word. The node that had the session does it; when that one is lost,
- * whichever is the first of the others: a second attempt changes nothing. So go those who came in over one node while they were
- * banned over another.
+ * Removes occupants whose sessions ended without leaving the room. The node that had the session removes them. If that
+ * node is lost, the first of the other nodes does; a second attempt has no effect.
+ *
+ * <p>It also removes occupants who joined through one node while they were being banned through another.
  */
 final class RoomGuard implements Directory.Listener {
     private static final Duration ROUND = Duration.ofSeconds(30);
@@ -78,7 +79,8 @@ final class RoomGuard implements Directory.Listener {
                 }
             }
         });
-        // Who was in a room when all nodes stopped is not there any more: whoever comes first must not meet him.
+        // After a restart of all nodes, the stored occupants are stale. Remove them before the first user joins and
+        // sees them.
         Subscription serving = cluster.onServing(now -> {
             if (now) {
                 soon();
@@ -135,7 +137,7 @@ final class RoomGuard implements Directory.Listener {
         ended(attachment.connection(), attachment.node());
     }
 
-    /** A service has rooms no longer: those who are in them go; the rooms wait until it has them again. */
+    /** Removes the occupants of a service that has been disabled. Its rooms are kept until it is enabled again. */
     void closed(String domain) {
         timers.after(among(), () -> {
             if (book.hasRules(domain)) {
@@ -157,7 +159,10 @@ final class RoomGuard implements Directory.Listener {
         timers.after(delay, () -> book.roomsOf(session).forEach(live -> take(live, session)));
     }
 
-    /** Looks again when this entry of the log is over: with a ban go those whom its node knew. */
+    /**
+     * Removes occupants whom the room no longer admits. It checks again after a delay, because the log entry of a ban
+     * removes the occupants that its node knew about.
+     */
     private void admitted(LiveRoom live) {
         if (!strangers(live).isEmpty()) {
             timers.after(among(), () -> {
@@ -182,7 +187,7 @@ final class RoomGuard implements Directory.Listener {
                         .toList();
     }
 
-    /** Until it is the turn of one of several nodes that want the same. */
+    /** Returns a random delay, so that nodes which want to make the same change rarely collide. */
     private static Duration among() {
         return Duration.ofMillis(SOON_MILLIS + ThreadLocalRandom.current().nextInt(SOON_MILLIS * 3));
     }

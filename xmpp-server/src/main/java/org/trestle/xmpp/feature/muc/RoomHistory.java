@@ -20,9 +20,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What was said in a room, as its readers get it (XEP-0045 7.2.13). */
+/** Builds the discussion history (XEP-0045 7.2.13) and the archive of a room for individual readers. */
 final class RoomHistory {
-    /** A message at its place in the log; {@code key} is that of its row, and empty for a tombstone. */
+    /** A message with its log index. {@code key} is the key of its row, and is empty for a tombstone. */
     private record Entry(String key, long version, String id, Kept kept) {
         boolean isTombstone() {
             return key.isEmpty();
@@ -35,7 +35,10 @@ final class RoomHistory {
         this.book = book;
     }
 
-    /** Without a receiver. {@code version}: its place in the log; {@code more} stands at its end. */
+    /**
+     * Builds a groupchat message without a recipient. {@code version} is its log index, and {@code more} is appended to
+     * its content.
+     */
     static Message message(LiveRoom live, Said said, long version, Element... more) {
         return message(live, said, id(version), more);
     }
@@ -67,14 +70,14 @@ final class RoomHistory {
                 Muc.with(said.content(), added.toArray(Element[]::new)));
     }
 
-    /** The oldest first. */
+    /** Returns all entries, oldest first. */
     private List<Entry> all(LiveRoom live) {
         List<Entry> all = new ArrayList<>();
         List<Row> rows = book.history(live);
         Map<Long, Integer> atPlace = new HashMap<>();
         rows.forEach(row -> atPlace.merge(row.version(), 1, Integer::sum));
         for (Row row : rows) {
-            // What comes from a backup has one place in the log for all of it.
+            // All messages that were restored from a backup share one log index.
             boolean shared = atPlace.getOrDefault(row.version(), 0) > 1;
             String id = shared ? id(row.version(), row.key()) : id(row.version());
             Kept kept = Kept.decode(row.value());
@@ -89,7 +92,7 @@ final class RoomHistory {
         return all;
     }
 
-    /** Of the last ones those that he would be told of if they were said now. */
+    /** Returns those of the most recent messages that the reader would receive if they were sent now. */
     private List<Entry> readBy(LiveRoom live, Jid reader) {
         Room room = live.room();
         RoomRules rules = book.rules(live);
@@ -104,11 +107,12 @@ final class RoomHistory {
         if (rules.equals(RoomRules.USUAL) || kept.said().nick().isEmpty()) {
             return true;
         }
-        Jid sender = kept.sender().isEmpty() ? room : Jid.of(kept.sender()); // unknown: nobody of any rank
+        Jid sender =
+                kept.sender().isEmpty() ? room : Jid.of(kept.sender()); // An unknown sender counts as unprivileged.
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
 
-    /** What a newcomer reads, the oldest first. */
+    /** Returns the history for a joining occupant, oldest first. */
     List<Stanza> since(LiveRoom live, Occupant to, HistoryRequest wanted) {
         List<Stanza> last = new ArrayList<>();
         List<Entry> all = wanted.stanzas() == 0 || wanted.chars() == 0 ? List.of() : readBy(live, to.jid());
@@ -136,7 +140,10 @@ final class RoomHistory {
         return xml.toString(StandardCharsets.UTF_8).length();
     }
 
-    /** The oldest first. Who was anonymous when he spoke stays so, except for a reader who {@code moderates}. */
+    /**
+     * Returns the archive, oldest first. A sender who was anonymous at the time stays anonymous, unless the reader
+     * {@code moderates}.
+     */
     List<Archived> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
         return readBy(live, reader).stream()
                 .map(each -> archived(
@@ -158,7 +165,10 @@ final class RoomHistory {
         return new Archived(entry.id(), at, Jid.of(sender), message(live, said, entry.id(), who));
     }
 
-    /** Also a message that is kept no longer: clients still show it. Nothing is written when it is known to be taken back. */
+    /**
+     * Retracts a message. This also works for a message that has left the history, because clients still show it.
+     * Nothing is written if the message is known to be retracted already.
+     */
     void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws Refused {
         Said notice = new Said(
                 "",
@@ -174,10 +184,16 @@ final class RoomHistory {
                 .findFirst()
                 .orElse(null);
         if (target == null) {
-            Refused.when(!isPast(live, retraction.target()), Condition.ITEM_NOT_FOUND, "this room had no such message");
+            Refused.when(
+                    !isPast(live, retraction.target()),
+                    Condition.ITEM_NOT_FOUND,
+                    "this room has no message with this ID");
             book.say(change, live, new Kept(notice, "", false, null), Origin.NONE);
         } else if (!target.isTombstone()) {
-            Refused.when(target.kept().said().nick().isEmpty(), Condition.NOT_ALLOWED, "the room itself has said this");
+            Refused.when(
+                    target.kept().said().nick().isEmpty(),
+                    Condition.NOT_ALLOWED,
+                    "messages from the room itself cannot be retracted");
             Kept left = target.kept().with(retraction.tombstone().bytes());
             Kept.Tombstone tombstone = new Kept.Tombstone(target.version(), target.id(), left);
             book.sayInstead(change, live, new Kept(notice, "", false, tombstone), target.key());

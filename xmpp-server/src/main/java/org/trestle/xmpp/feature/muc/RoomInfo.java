@@ -12,17 +12,17 @@ import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What a service and its rooms say of themselves (XEP-0045 6, XEP-0030, XEP-0128). */
+/** Builds the service discovery replies of room services and rooms (XEP-0045 6, XEP-0030, XEP-0128). */
 final class RoomInfo {
     static final String INFO = "http://jabber.org/protocol/disco#info";
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
-    /** Rooms that a page of the list has at most. */
+    /** The maximum number of rooms on one page of the room list. */
     private static final int MOST = 200;
 
     private RoomInfo() {}
 
-    /** {@code more}: features that its rules add. */
+    /** Describes a service. {@code more} contains the features that its rules add. */
     static Element service(List<String> more, List<RoomExtension> extensions) {
         List<String> features = new ArrayList<>(List.of(
                 INFO,
@@ -120,7 +120,7 @@ final class RoomInfo {
         return query.child(form == null ? null : form.element()).build();
     }
 
-    /** Who is in it: for those who are, too, and for all where everybody may come in. */
+    /** Lists the occupants. Users outside the room get the list only if the room is public and anybody may join it. */
     static Element occupants(LiveRoom live, RoomRules rules, String session) throws Refused {
         RoomConfig config = RoomEntry.room(live).config();
         Element.Builder query = Element.of("query", ITEMS);
@@ -142,12 +142,12 @@ final class RoomInfo {
         return query.build();
     }
 
-    /** The name that belongs to somebody in a room, whether he is in it now or not (7.12). */
+    /** Returns the user's reserved nickname, whether or not the user is in the room (XEP-0045 7.12). */
     static Element node(String node, @Nullable String name) throws Refused {
         Refused.when(
                 node.equals(Muc.NAMESPACE + "#traffic"),
                 Condition.SERVICE_UNAVAILABLE,
-                "this room has no list of what may be sent");
+                "this room does not publish a list of allowed traffic");
         Refused.when(!node.equals("x-roomuser-item"), Condition.ITEM_NOT_FOUND, "this room has no such node");
         Element.Builder query = Element.of("query", INFO).attribute("node", node);
         return name == null

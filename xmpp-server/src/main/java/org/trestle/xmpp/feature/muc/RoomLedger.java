@@ -67,7 +67,7 @@ final class RoomLedger {
         this.tariff = tariff;
     }
 
-    /** Must be called after {@link RoomBook#follow}, because the ledger reads the rooms that the book has decoded. */
+    /** Must be called after {@link RoomBook#follow}, because the ledger reads the rooms that the store has decoded. */
     Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
         for (String table : TableCatalog.names()) {
@@ -99,7 +99,7 @@ final class RoomLedger {
         }
     }
 
-    /** Charges all rows of a room again if its payer has changed, or if its domain has got other rules. */
+    /** Charges all rows of a room again if its payer or the rules of its domain have changed. */
     void review(String address) {
         synchronized (lock) {
             Entry entry = rooms.get(address);

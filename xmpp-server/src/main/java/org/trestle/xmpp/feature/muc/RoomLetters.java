@@ -16,7 +16,10 @@ import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What a room writes to people who are not in it (XEP-0045 7.8.2, 9.5, status 101). */
+/**
+ * Builds the messages that a room sends to users outside it: invitations, declines and affiliation notices (XEP-0045
+ * 7.8.2, 9.5, status code 101).
+ */
 final class RoomLetters {
     private final RoomBook book;
 
@@ -24,7 +27,10 @@ final class RoomLetters {
         this.book = book;
     }
 
-    /** To each absent account whose affiliation this one changes. Meetings write none: their lobby invites. */
+    /**
+     * Returns the notices for each absent account whose affiliation has changed. Meeting rooms send none, because their
+     * lobby sends the invitations.
+     */
     List<Message> affiliations(LiveRoom live, Room before, Room now, Jid by) {
         List<Message> letters = new ArrayList<>();
         if (book.rules(live).areMeetings()) {
@@ -89,7 +95,7 @@ final class RoomLetters {
         Jid to = Refused.without(
                 Jid.parse(String.valueOf(decline.attribute("to"))),
                 Condition.JID_MALFORMED,
-                "a refusal needs the address of the inviter");
+                "a decline must contain the JID of the inviter");
         boolean byNickname = to.bare().equals(live.address());
         return live.occupants().stream()
                 .filter(each -> byNickname

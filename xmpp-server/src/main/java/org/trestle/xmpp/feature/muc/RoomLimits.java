@@ -6,7 +6,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Setting;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** The limits on the number and size of single things in rooms. {@link RoomQuota} limits their sum. Thread-safe. */
+/**
+ * Limits the number and size of individual items in rooms. {@link RoomQuota} limits their total memory. Thread-safe.
+ */
 final class RoomLimits {
     static final int PRESENCE_BYTES = 64 << 10;
     static final int HISTORY_BYTES = 1 << 20;
@@ -144,13 +146,13 @@ final class RoomLimits {
         Refused.when(
                 count > Room.MOST_AFFILIATIONS,
                 Condition.RESOURCE_CONSTRAINT,
-                "a room keeps at most " + Room.MOST_AFFILIATIONS + " affiliations");
+                "a room may have at most " + Room.MOST_AFFILIATIONS + " affiliations");
     }
 
     static void presence(byte[] content) throws Refused {
         Refused.when(
                 content.length > PRESENCE_BYTES,
                 Condition.POLICY_VIOLATION,
-                "a presence in a room has at most " + PRESENCE_BYTES + " bytes");
+                "a presence in a room may have at most " + PRESENCE_BYTES + " bytes");
     }
 }

@@ -3,26 +3,32 @@ package org.trestle.xmpp.feature.muc;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * What happens in rooms, in the order of the log, on each node, on the thread that applies it: nothing may block. What is to be
- * done once for all nodes is left to the node that has the session ({@code isHere}); when that one has died, to whoever is first.
+ * Receives room events in log order on every node. The methods run on the thread that applies the log and must not
+ * block.
+ *
+ * <p>Work that must happen once per cluster is done by the node that has the session ({@code isHere}) or, if that node
+ * has failed, by the first node to attempt it.
  */
 public interface RoomListener {
 
-    /** Somebody is in the room now, or wants to be told everything again; the others have been told. */
+    /** Called when an occupant has joined or rejoined, after its presence has been broadcast. */
     default void came(BareJid room, Occupant who, boolean isHere) {}
 
-    /** Somebody says or is something else now. */
+    /** Called when an occupant's presence, role or affiliation has changed. */
     default void changed(BareJid room, Occupant who, boolean isHere) {}
 
-    /** Somebody has left it. */
+    /** Called when an occupant has left. */
     default void went(BareJid room, Occupant who, boolean isHere) {}
 
-    /** Somebody was sent away by the one who has this nick; that he {@link #went} is told, too. */
+    /**
+     * Called when an occupant has been kicked by the occupant with the nickname {@code by}. {@link #went} is also
+     * called.
+     */
     default void removed(BareJid room, Occupant who, String by, boolean isHere) {}
 
-    /** A meeting has another subject. */
+    /** Called when the subject of a meeting has changed. */
     default void retitled(BareJid room) {}
 
-    /** There is no such room any more, and nothing of what belonged to it. */
+    /** Called when a room has been deleted together with its data. */
     default void ended(BareJid room) {}
 }

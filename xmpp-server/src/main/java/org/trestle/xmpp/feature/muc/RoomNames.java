@@ -11,11 +11,14 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Names in rooms that belong to members: nobody else gets in with one (XEP-0045 7.12). One row for each member who has one. */
+/**
+ * Stores the nicknames that members have reserved, with one row per member. No other user can join with a reserved
+ * nickname (XEP-0045 7.12).
+ */
 final class RoomNames {
     static final String TABLE = Rooms.BELONGINGS + "names";
 
-    /** Characters without a shape of their own that Unicode counts as letters, marks or symbols. */
+    /** Invisible characters that Unicode classifies as letters, marks or symbols. */
     private static final BitSet INVISIBLE = invisible();
 
     private final Tables tables;
@@ -39,7 +42,10 @@ final class RoomNames {
         return room + "/" + who.bare();
     }
 
-    /** What people see of a name: two of which they see the same must not be in one room (XEP-0045 15). */
+    /**
+     * Returns the visible characters of a nickname. Two nicknames that look the same must not be used in one room
+     * (XEP-0045 15).
+     */
     static String seen(String nick) {
         if (nick.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
             return nick;
@@ -55,14 +61,14 @@ final class RoomNames {
         return new String(row.value(), StandardCharsets.UTF_8);
     }
 
-    /** Null when he has none. */
+    /** Returns the user's reserved nickname, or null if there is none. */
     @Nullable
     String of(BareJid room, Jid who) {
         Row row = tables.get(TABLE, key(room, who));
         return row == null ? null : name(row);
     }
 
-    /** Whether it is somebody else's. */
+    /** Returns whether another user has reserved the nickname. */
     boolean isTaken(BareJid room, String name, Jid who) {
         String own = key(room, who);
         String seen = seen(name);
@@ -70,19 +76,19 @@ final class RoomNames {
                 .anyMatch(row -> seen(name(row)).equals(seen) && !row.key().equals(own));
     }
 
-    /** The name as it stands in addresses, if he can have it. */
+    /** Returns the normalized nickname, or refuses it if it is invalid or belongs to another user. */
     String free(LiveRoom live, Jid who, @Nullable String given) throws Refused {
         Jid place = given == null || seen(given).isEmpty() ? null : Jid.parse(live.address() + "/" + given);
         String name = Refused.without(
                 place instanceof FullJid own ? own.resource() : null,
                 Condition.BAD_REQUEST,
-                "this needs a name that somebody can have in a room");
+                "a valid nickname is required");
         Occupant namesake = live.called(name);
         Refused.when(
                 isTaken(live.address(), name, who)
                         || (namesake != null && !namesake.jid().bare().equals(who.bare())),
                 Condition.CONFLICT,
-                "somebody else has this name in this room");
+                "this nickname belongs to another user in this room");
         return name;
     }
 

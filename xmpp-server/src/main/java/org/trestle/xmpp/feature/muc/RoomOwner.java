@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What only owners do: set up a room, and end it (XEP-0045 10.1, 10.2, 10.9). */
+/** Handles owner requests: configuring and destroying a room (XEP-0045 10.1, 10.2, 10.9). */
 final class RoomOwner {
     private final RoomBook book;
     private final RoomLetters letters;
@@ -42,7 +42,7 @@ final class RoomOwner {
                 .build();
     }
 
-    /** Null when nothing is to change. */
+    /** Handles a configuration form or a destroy request. Returns null if nothing changes. */
     @Nullable
     Change set(LiveRoom live, Element query, Jid asker, List<Message> afterwards) throws Refused {
         Room room = owned(live, asker);
@@ -58,7 +58,9 @@ final class RoomOwner {
         }
         Element x = query.child("x", DataForm.NAMESPACE);
         DataForm form = Refused.without(
-                x == null ? null : DataForm.read(x), Condition.BAD_REQUEST, "expected a form, or an end of the room");
+                x == null ? null : DataForm.read(x),
+                Condition.BAD_REQUEST,
+                "the request must contain a configuration form or a destroy element");
         if (form.type() == DataForm.Type.CANCEL) {
             return room.locked()
                     ? entry.destroy(live, room, Element.of("destroy", Muc.USER).build())
@@ -67,7 +69,7 @@ final class RoomOwner {
         Room now = RoomForm.read(form, room);
         RoomRules rules = book.rules(live);
         for (String owner : room.affiliations().keySet()) {
-            if (rules.isNeeded(Jid.of(owner))) { // whatever list of owners the form has
+            if (rules.isNeeded(Jid.of(owner))) { // Regardless of the owner list in the form.
                 now = now.with(owner, Affiliation.OWNER);
             }
         }
@@ -110,7 +112,7 @@ final class RoomOwner {
                     .ifPresent(who -> said.forEach(each -> events.add(RoomEvent.said(now, who, each))));
         }
         powers.apply(change, live, before, now, events);
-        if (!events.isEmpty() || !now.privacy().equals(before.privacy())) { // some may appear or vanish
+        if (!events.isEmpty() || !now.privacy().equals(before.privacy())) { // Occupants may become visible or hidden.
             book.tell(change, live, events);
         }
         return change.build();

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tasks of event loops that cost less together: what is said goes into one entry of the log, and to each reader with one system call.
- * One queue for each loop, in the order in which they came. What comes after a pause does not wait, nor does what is enough
- * for a turn.
+ * Batches event loop tasks that are cheaper together: several messages share one log entry, and one system call per
+ * recipient. Each loop has one FIFO queue. A task does not wait if the queue has been idle, or if enough tasks for a
+ * batch are queued.
  */
 final class RoomPace {
     private static final Logger LOG = LoggerFactory.getLogger(RoomPace.class);
@@ -27,25 +27,28 @@ final class RoomPace {
     /** After this time the remaining tasks are scheduled again, so that the loop reads and writes its connections in between. */
     private static final long SLICE = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** So many share what a turn costs: to wait for more would save little, and slow down who waits for his own words. */
+    /**
+     * This many tasks amortize the cost of a batch. Waiting for more would save little, and would slow down a sender
+     * that waits for its own message to be reflected.
+     */
     static final int ENOUGH = 8;
 
     private final LongSupplier nanos;
     private final Consumer<Runnable> together;
     private final Map<EventLoop, Turn> turns = new ConcurrentHashMap<>();
 
-    /** @param together runs each turn */
+    /** @param together wraps the execution of each batch */
     RoomPace(LongSupplier nanos, Consumer<Runnable> together) {
         this.nanos = nanos;
         this.together = together;
     }
 
-    /** Behind all that was added for this loop before, when its turn comes: somebody has to plan it. */
+    /** Appends a task to the loop's queue. It runs with the next batch, which the caller must schedule. */
     void add(EventLoop loop, Runnable task) {
         add(loop, task, 1);
     }
 
-    /** The same for one that does the work of {@code count}. */
+    /** Appends a task that counts as {@code count} tasks. */
     void add(EventLoop loop, Runnable task, int count) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
@@ -53,29 +56,29 @@ final class RoomPace {
     }
 
     /**
-     * Gives the loop a turn: now, unless it has just had one and little waits.
+     * Schedules a batch. It runs immediately, unless one has just run and few tasks are queued.
      *
-     * @param period milliseconds from one turn to the next
+     * @param period the milliseconds between two batches
      */
     void plan(EventLoop loop, int period) {
         turn(loop).plan(TimeUnit.MILLISECONDS.toNanos(period));
     }
 
-    /** The same when it does not matter whether that is so many milliseconds later; whatever comes behind it may bring it out before. */
+    /** Appends a task that may be delayed by up to {@code millis}. A later task may cause it to run earlier. */
     void within(EventLoop loop, int millis, Runnable task) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
         turn.planWithin(millis);
     }
 
-    /** The same without waiting for others. */
+    /** Appends a task and runs the queue without delay. */
     void now(EventLoop loop, Runnable task) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
         turn.after(0, turn);
     }
 
-    /** Does all that waits for this loop, on which it is called. */
+    /** Runs all queued tasks. Must be called on that loop. */
     void finish(EventLoop loop) {
         Turn turn = turn(loop);
         if (!turn.waiting.isEmpty()) {
@@ -125,11 +128,11 @@ final class RoomPace {
                     loop.execute(task);
                 }
             } catch (RejectedExecutionException stopped) {
-                // The node is ending, and so are these streams.
+                // The node is shutting down, and these streams close with it.
             }
         }
 
-        /** Who adds something from now on plans anew. */
+        /** Starts the scheduled batch. Tasks that are added from now on schedule a new one. */
         private void planned() {
             planned.set(false);
             begin();
@@ -160,11 +163,11 @@ final class RoomPace {
 
         void finish() {
             while (once()) {
-                // one after the other
+                // Each call runs one task.
             }
         }
 
-        /** False when nothing waits any more. */
+        /** Runs the next task. Returns false if the queue is empty. */
         private boolean once() {
             Runnable task = waiting.poll();
             if (task == null) {
@@ -173,7 +176,7 @@ final class RoomPace {
             try {
                 task.run();
             } catch (RuntimeException mistake) {
-                LOG.error("something in a room was not done because of a mistake of ours", mistake);
+                LOG.error("a room task failed: internal error", mistake);
             }
             return true;
         }

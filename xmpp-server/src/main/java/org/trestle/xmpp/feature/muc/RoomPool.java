@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.muc;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A part of the memory of rooms that is shared by users who are trusted alike. Each pool has a guaranteed minimum that the
- * others cannot take, and borrows unused memory up to its maximum.
+ * A part of the memory for rooms that is shared by users with the same level of trust. Each pool has a guaranteed
+ * minimum that the others cannot take, and borrows unused memory up to its maximum.
  */
 enum RoomPool {
     /** Anonymous users and guests in ordinary rooms, and the rooms that they create. */

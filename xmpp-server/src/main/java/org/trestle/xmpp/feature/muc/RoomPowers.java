@@ -17,7 +17,10 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Who gives and takes roles and affiliations, and what becomes of those concerned (XEP-0045 8, 9, 10). */
+/**
+ * Handles requests that list or change roles and affiliations, and applies the consequences to the occupants (XEP-0045
+ * 8, 9, 10).
+ */
 final class RoomPowers {
     private final RoomBook book;
     private final RoomLetters letters;
@@ -29,18 +32,21 @@ final class RoomPowers {
         this.names = names;
     }
 
-    /** The lists: everybody of a role, or of an affiliation. */
+    /** Returns the list of all users with a role or an affiliation. */
     Element list(LiveRoom live, Element query, Jid asker, String session) throws Refused {
         Room room = RoomEntry.room(live);
         Element wanted = Refused.without(
-                query.child("item", Muc.ADMIN), Condition.BAD_REQUEST, "say of which role or affiliation");
+                query.child("item", Muc.ADMIN),
+                Condition.BAD_REQUEST,
+                "the request must contain an item with a role or an affiliation");
         Affiliation of = Affiliation.of(wanted.attribute("affiliation"));
         Role as = Role.of(wanted.attribute("role"));
         Affiliation own = room.affiliation(asker);
         Occupant here = live.with(session);
         Element.Builder answer = Element.of("query", Muc.ADMIN);
         if (of != null) {
-            // Where all see who the others are, those inside also see who of them is away (XEP-0045 9.5, 10.5, 10.8).
+            // In a non-anonymous room, occupants and members may also retrieve the affiliation lists (XEP-0045 9.5,
+            // 10.5, 10.8).
             boolean open = room.config().open() && (here != null || own == Affiliation.MEMBER);
             boolean lists = own != Affiliation.OUTCAST
                     && room.privacy().listsMembersFor(own, here == null ? Role.NONE : here.role());
@@ -48,7 +54,7 @@ final class RoomPowers {
             Refused.when(
                     !own.atLeast(Affiliation.ADMIN) && !known,
                     Condition.FORBIDDEN,
-                    "only those who run this room see this");
+                    "only administrators and owners may retrieve this list");
             boolean named = room.config().open() || own.atLeast(Affiliation.ADMIN);
             room.affiliations().forEach((account, affiliation) -> {
                 if (affiliation == of) {
@@ -61,11 +67,11 @@ final class RoomPowers {
                 }
             });
         } else {
-            Refused.when(as == null, Condition.BAD_REQUEST, "there is no such role or affiliation");
+            Refused.when(as == null, Condition.BAD_REQUEST, "unknown role or affiliation");
             Refused.when(
                     (here == null || here.role() != Role.MODERATOR) && !own.atLeast(Affiliation.ADMIN),
                     Condition.FORBIDDEN,
-                    "only moderators see this");
+                    "only moderators may retrieve this list");
             for (Occupant each : live.names()) {
                 if (each.role() == as) {
                     answer.child(Element.of("item", Muc.ADMIN)
@@ -81,7 +87,7 @@ final class RoomPowers {
         return answer.build();
     }
 
-    /** The name that belongs to an account, or else the one that it is here with. */
+    /** Returns the account's reserved nickname, or else the nickname with which it is in the room. */
     private @Nullable String nick(LiveRoom live, Jid account) {
         String own = names.of(live.address(), account);
         return own != null
@@ -93,7 +99,7 @@ final class RoomPowers {
                         .orElse(null);
     }
 
-    /** Changes several at once, or none of them. */
+    /** Applies all items of a request atomically. */
     @Nullable
     Change set(LiveRoom live, Element query, Jid asker, String session, List<Message> afterwards) throws Refused {
         Room room = RoomEntry.room(live);
@@ -101,7 +107,8 @@ final class RoomPowers {
         Affiliation own = room.affiliation(asker);
         Edit edit = new Edit(live, room, here == null ? "" : here.nick());
         for (Element item : query.children()) {
-            Refused.when(!item.is("item", Muc.ADMIN), Condition.BAD_REQUEST, "expected items");
+            Refused.when(
+                    !item.is("item", Muc.ADMIN), Condition.BAD_REQUEST, "the request may contain only item elements");
             Element reason = item.child("reason", Muc.ADMIN);
             String why = reason == null ? "" : reason.text();
             String nick = item.attribute("nick");
@@ -110,20 +117,20 @@ final class RoomPowers {
                 Refused.when(
                         item.attribute("role") != null,
                         Condition.BAD_REQUEST,
-                        "an item changes a role or an affiliation");
+                        "an item may change a role or an affiliation, but not both");
                 Affiliation to = Refused.without(
-                        Affiliation.of(item.attribute("affiliation")), Condition.BAD_REQUEST, "no such affiliation");
+                        Affiliation.of(item.attribute("affiliation")), Condition.BAD_REQUEST, "unknown affiliation");
                 Occupant named = nick == null ? null : live.called(nick);
                 Jid whom = Refused.without(
                         jid == null ? (named == null ? null : named.jid()) : Jid.parse(jid),
                         jid == null ? Condition.ITEM_NOT_FOUND : Condition.JID_MALFORMED,
-                        "whose affiliation? There is no such address here");
+                        "the item must contain a valid JID or the nickname of an occupant");
                 Refused.when(
                         to == Affiliation.OUTCAST
                                 && own.atLeast(Affiliation.ADMIN)
                                 && whom.bare().equals(asker.bare()),
                         Condition.CONFLICT,
-                        "nobody bans himself");
+                        "you cannot ban yourself");
                 edit.affiliate(own, whom.bare().toString(), to, why);
                 if (jid != null
                         && nick != null
@@ -132,15 +139,15 @@ final class RoomPowers {
                     edit.reserve(whom, nick);
                 }
             } else {
-                Role to = Refused.without(Role.of(item.attribute("role")), Condition.BAD_REQUEST, "no such role");
+                Role to = Refused.without(Role.of(item.attribute("role")), Condition.BAD_REQUEST, "unknown role");
                 Occupant whom = Refused.without(
                         nick == null ? null : live.called(nick),
                         nick == null ? Condition.BAD_REQUEST : Condition.ITEM_NOT_FOUND,
-                        "nobody in this room has this name");
+                        "no occupant has this nickname");
                 Refused.when(
                         here == null || here.role() != Role.MODERATOR,
                         Condition.FORBIDDEN,
-                        "only moderators change roles");
+                        "only moderators may change roles");
                 edit.role(own, whom, to, why);
             }
         }
@@ -149,7 +156,7 @@ final class RoomPowers {
         return edit.change();
     }
 
-    /** The room itself makes somebody this; {@code more} is written down with it. */
+    /** Changes an affiliation on behalf of the room. {@code more} adds further writes to the same change. */
     Change affiliate(LiveRoom live, Jid whom, Affiliation to, Consumer<Change.Builder> more) throws Refused {
         Edit edit = new Edit(live, RoomEntry.room(live), "");
         edit.affiliate(Affiliation.OWNER, whom.bare().toString(), to, "");
@@ -158,7 +165,7 @@ final class RoomPowers {
         return change == null ? edit.change.build() : change;
     }
 
-    /** What a change of the room's rules does to those who are in it. */
+    /** Applies a new configuration to the current occupants. */
     void apply(Change.Builder change, LiveRoom live, Room before, Room now, List<RoomEvent> events) {
         before.affiliations().keySet().stream()
                 .filter(account -> !now.affiliations().containsKey(account))
@@ -181,7 +188,10 @@ final class RoomPowers {
         }
     }
 
-    /** Whether a moderator of this affiliation may give that role to somebody of the other (8.2, 8.4, 9.7). */
+    /**
+     * Returns whether a moderator with the affiliation {@code own} may give the role to a user with the affiliation
+     * {@code theirs} (XEP-0045 8.2, 8.4, 9.7).
+     */
     private static boolean outranks(Affiliation own, Affiliation theirs, Role to) {
         return switch (to) {
             case NONE -> own.atLeast(theirs);
@@ -191,13 +201,13 @@ final class RoomPowers {
         };
     }
 
-    /** Several changes that become one. */
+    /** Collects several modifications into one change. */
     private final class Edit {
         private final LiveRoom live;
         private final String actor;
         private final Change.Builder change = Change.of();
         private final List<RoomEvent> events = new ArrayList<>();
-        /** By session: why somebody in the room has another affiliation. */
+        /** The reason for each affiliation change of an occupant, by session. */
         private final Map<String, String> reasons = new HashMap<>();
 
         private final Set<String> reserved = new HashSet<>();
@@ -210,13 +220,17 @@ final class RoomPowers {
             this.actor = actor;
         }
 
-        /** The table of 5.2.1: nobody changes who stands as high as himself, but owners. */
+        /**
+         * Follows the table in XEP-0045 5.2.1: only owners may change users whose affiliation is as high as their own.
+         */
         void affiliate(Affiliation own, String account, Affiliation to, String why) throws Refused {
             Affiliation was = room.affiliations().getOrDefault(account, Affiliation.NONE);
             boolean owner = own == Affiliation.OWNER;
             keep(Jid.of(account), to != Affiliation.OWNER);
             Refused.when(
-                    !own.atLeast(Affiliation.ADMIN), Condition.FORBIDDEN, "only those who run this room may do this");
+                    !own.atLeast(Affiliation.ADMIN),
+                    Condition.FORBIDDEN,
+                    "only administrators and owners may change affiliations");
             Refused.when(
                     !owner && (was.atLeast(Affiliation.ADMIN) || to.atLeast(Affiliation.ADMIN)),
                     to == Affiliation.OUTCAST ? Condition.NOT_ALLOWED : Condition.FORBIDDEN,
@@ -224,7 +238,7 @@ final class RoomPowers {
             Refused.when(
                     room.isLastOwner(account) && to != Affiliation.OWNER,
                     Condition.CONFLICT,
-                    "this is the last owner: make somebody else one first");
+                    "this is the last owner; appoint another owner first");
             if (was == Affiliation.NONE) {
                 RoomLimits.affiliations(room.affiliations().size() + 1);
             }
@@ -244,7 +258,7 @@ final class RoomPowers {
             }
         }
 
-        /** The name is his from now on; an empty one frees his (9.3, 9.5). */
+        /** Reserves a nickname for the user. An empty nickname releases the reservation (XEP-0045 9.3, 9.5). */
         void reserve(Jid whom, String nick) throws Refused {
             affiliated = true;
             if (nick.isEmpty()) {
@@ -252,7 +266,10 @@ final class RoomPowers {
                 return;
             }
             String name = names.free(live, whom, nick);
-            Refused.when(!reserved.add(RoomNames.seen(name)), Condition.CONFLICT, "two cannot have one name");
+            Refused.when(
+                    !reserved.add(RoomNames.seen(name)),
+                    Condition.CONFLICT,
+                    "two users cannot reserve the same nickname");
             names.give(change, live.address(), whom, name);
         }
 
@@ -263,9 +280,15 @@ final class RoomPowers {
             Refused.when(
                     (to == Role.MODERATOR || whom.role() == Role.MODERATOR) && !own.atLeast(Affiliation.ADMIN),
                     to == Role.MODERATOR ? Condition.FORBIDDEN : Condition.NOT_ALLOWED,
-                    "only those who run this room make and unmake moderators");
-            Refused.when(theirs.atLeast(Affiliation.ADMIN) && !higher, Condition.NOT_ALLOWED, "this one runs the room");
-            Refused.when(!outranks(own, theirs, to), Condition.NOT_ALLOWED, "his affiliation protects him from this");
+                    "only administrators and owners may grant or revoke the moderator role");
+            Refused.when(
+                    theirs.atLeast(Affiliation.ADMIN) && !higher,
+                    Condition.NOT_ALLOWED,
+                    "you cannot change the role of this administrator or owner");
+            Refused.when(
+                    !outranks(own, theirs, to),
+                    Condition.NOT_ALLOWED,
+                    "the occupant's affiliation does not allow this role change");
             boolean meeting = book.rules(live).areMeetings();
             if (to == Role.NONE && meeting && theirs != Affiliation.NONE) {
                 room = room.with(whom.jid().bare().toString(), Affiliation.NONE);
@@ -284,7 +307,7 @@ final class RoomPowers {
             Refused.when(
                     less && book.rules(live).isNeeded(whom),
                     Condition.NOT_ALLOWED,
-                    "without this one there is no meeting");
+                    "the meeting requires this occupant to keep its privileges");
         }
 
         private void go(Occupant who, Affiliation affiliation, int code, String why) {
@@ -300,7 +323,7 @@ final class RoomPowers {
             }
         }
 
-        /** Once for each of them, however many items were about him and his domain. */
+        /** Updates each affected occupant once, even if several items concerned the user or its domain. */
         private void reseat() {
             for (Occupant each : live.occupants()) {
                 String why = reasons.get(each.session());

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Requests to the service, to a room, and from one occupant to another. */
+/** Handles IQs to a room service, to a room, and between occupants. */
 final class RoomQueries {
     private static final String PING = "urn:xmpp:ping";
 
@@ -52,7 +52,8 @@ final class RoomQueries {
             between(iq, occupant, sender);
         } else if (iq.isRequest()) {
             Element child = iq.children().size() == 1 ? iq.children().get(0) : null;
-            Element request = Refused.without(child, Condition.BAD_REQUEST, "a request has one element");
+            Element request =
+                    Refused.without(child, Condition.BAD_REQUEST, "a request must have exactly one child element");
             if (to instanceof BareJid room) {
                 ofRoom(iq, request, book.at(room), sender);
             } else {
@@ -84,7 +85,7 @@ final class RoomQueries {
             Refused.when(
                     book.rules(live).areMeetings() && live.with(sender.id()) == null,
                     Condition.FORBIDDEN,
-                    "only those in this room learn of it");
+                    "only occupants may query this room");
             String node = request.attribute("node");
             answer(
                     iq,
@@ -117,7 +118,7 @@ final class RoomQueries {
         }
     }
 
-    /** A change, and the messages that are sent when it is made. */
+    /** Computes a change, and the messages to send after it has been committed. */
     private interface Decision {
         @Nullable
         Change decide(List<Message> afterwards) throws Refused;
@@ -152,23 +153,23 @@ final class RoomQueries {
                         .anyMatch(each -> each.confirms(iq.children().get(0)));
     }
 
-    /** Requests and answers go from one to the other. */
+    /** Forwards an IQ request or reply between two occupants. */
     private void between(Iq iq, FullJid to, Endpoint sender) throws Refused {
         LiveRoom live = book.at(to.bareJid());
         Occupant own = live.with(sender.id());
         boolean asksWhat =
                 iq.content().hasChild("query", RoomInfo.INFO) || iq.content().hasChild("query", RoomInfo.ITEMS);
-        Refused.when(own == null && asksWhat, Condition.BAD_REQUEST, "only those in a room see what the others are");
+        Refused.when(own == null && asksWhat, Condition.BAD_REQUEST, "only occupants may query other occupants");
         if (own == null) {
             throw new Refused(RoomEntry.notHere());
         }
-        Occupant receiver = Refused.without(
-                live.called(to.resource()), Condition.ITEM_NOT_FOUND, "nobody in this room has this name");
+        Occupant receiver =
+                Refused.without(live.called(to.resource()), Condition.ITEM_NOT_FOUND, "no occupant has this nickname");
         Refused.when(
                 !receiver.nick().equals(own.nick())
                         && !book.rules(live).sees(live.address(), receiver.jid(), own.jid()),
                 Condition.ITEM_NOT_FOUND,
-                "nobody in this room has this name");
+                "no occupant has this nickname");
         if (receiver.nick().equals(own.nick()) && isConfirmed(iq)) {
             answer(iq, sender);
             return;
@@ -197,7 +198,9 @@ final class RoomQueries {
         return new Iq(iq.type(), iq.to(), iq.from(), iq.id(), iq.lang(), Payload.of(bare.build()));
     }
 
-    /** The answer comes to a name: the id tells for which of its sessions, unless that is the first. */
+    /**
+     * A reply is addressed to a nickname. For a secondary session, a prefix in the ID therefore identifies the session.
+     */
     private static Iq marked(Iq request, Occupant asker) {
         return asker.first()
                 ? request

@@ -14,17 +14,17 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A request to a room, for a {@link RoomExtension}. What it tells is the room as it is now: a reading or an edit is done again when
- * this node was behind, or somebody else was faster. Neither is done for a room that is not there, or for a meeting that the asker is
- * not in.
+ * An IQ request to a room, as a {@link RoomExtension} sees it. Its accessors return the current state of the room, and
+ * a read or an edit is retried if this node was behind or a concurrent change came first. Neither runs if the room does
+ * not exist, or if it is a meeting that the requester is not in.
  */
 public final class RoomQuery {
-    /** Makes what the asker gets, the answer last. */
+    /** Produces the stanzas for the requester, with the IQ reply last. */
     public interface Reading {
         List<Stanza> read() throws Refused;
     }
 
-    /** Says what is to be written; nothing when all is as it was asked for. */
+    /** Adds the writes of the request. It adds none if the room is already in the requested state. */
     public interface Edit {
         void make(Change.Builder change) throws Refused;
     }
@@ -59,7 +59,7 @@ public final class RoomQuery {
         return RoomRequests.from(iq);
     }
 
-    /** The asker; null when he is not in the room with this session. */
+    /** Returns the requester's occupant, or null if this session is not in the room. */
     public @Nullable Occupant occupant() {
         return book.at(room).with(sender.id());
     }
@@ -68,7 +68,7 @@ public final class RoomQuery {
         return known().affiliation(asker());
     }
 
-    /** The asker's (XEP-0421). */
+    /** Returns the requester's occupant ID (XEP-0421). */
     public Element occupantId() throws Refused {
         return OccupantIds.element(known().idOf(asker()));
     }
@@ -78,11 +78,14 @@ public final class RoomQuery {
         Refused.when(
                 book.rules(live).areMeetings() && occupant() == null,
                 Condition.FORBIDDEN,
-                "only those in this room learn of it");
+                "only occupants may query this room");
         return RoomEntry.room(live);
     }
 
-    /** What the asker would read by entering, the oldest first; refused when it takes more than his address to get in. */
+    /**
+     * Returns the history that the requester would receive by joining, oldest first. A user outside the room is refused
+     * unless its JID alone would admit it.
+     */
     public List<Archived> history() throws Refused {
         Room known = known();
         Occupant inside = occupant();
@@ -93,12 +96,12 @@ public final class RoomQuery {
         Refused.when(
                 !getsIn || !known.admits(asker()),
                 Condition.FORBIDDEN,
-                "only those who get into this room read what was said in it");
+                "only users who may join this room may read its history");
         boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
         return new RoomHistory(book).archive(book.at(room), known, asker(), moderates);
     }
 
-    /** Answers without a change. */
+    /** Replies without changing the room. */
     public void read(Reading reading) {
         List<Stanza> answers = new ArrayList<>();
         RoomWork.Decision decision = () -> {
@@ -109,13 +112,13 @@ public final class RoomQuery {
         work.change(iq, sender, decision, () -> answers.forEach(each -> sender.deliver(each, null)));
     }
 
-    /** Answers when every node that can be reached goes by the change. */
+    /** Commits a change, and replies when every reachable node has applied it. */
     public void change(Edit edit) {
         work.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
     }
 
     private @Nullable Change decide(Edit edit) throws Refused {
-        // The room is written as it is: the change counts only while it is there, and has the same owners.
+        // Rewriting the unchanged room makes the change conditional on the room still existing with the same owners.
         Change.Builder change = Change.of();
         book.put(change, book.at(room), known());
         edit.make(change);
@@ -128,12 +131,12 @@ public final class RoomQuery {
         book.limits().requireAccount(asker(), action);
     }
 
-    /** With this change all read again what the room says of itself (status 104). */
+    /** Adds a notification that makes all occupants read the room's information again (status code 104). */
     public void reconfigured(Change.Builder change) {
         book.tell(change, book.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
     }
 
-    /** With this change a message leaves the history, and all are told. */
+    /** Adds the removal of a message from the history, and the notification of all occupants. */
     public void retract(Change.Builder change, Retraction retraction) throws Refused {
         new RoomHistory(book).retract(change, book.at(room), retraction);
     }

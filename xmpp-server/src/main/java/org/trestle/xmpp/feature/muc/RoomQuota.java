@@ -303,7 +303,7 @@ final class RoomQuota {
         RoomPool pool = payer.pool();
         long bytes = ledger.usage(payer).bytes() + growth.bytes;
         boolean ofRoom = payer.name().equals(growth.room);
-        // A participant's affiliation enlarges the meeting. Its polls and files must not keep anybody out.
+        // A participant's affiliation enlarges the meeting. The meeting's polls and files must not prevent a join.
         boolean forNewcomer = ofRoom && joins;
         if (bytes > limit(payer, growth.room) && !forNewcomer) {
             throw refusal(
@@ -317,7 +317,7 @@ final class RoomQuota {
         int percent = inProgress || pool == RoomPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
         if (!fits(pool, growth.bytes, percent)
                 && (priority != Priority.RESERVED || used() + growth.bytes > capacity() / 100 * RESERVED_PERCENT)) {
-            throw refusal(pool, "the server has no memory left for this in rooms; try again later");
+            throw refusal(pool, "the server has no memory left for rooms; try again later");
         }
     }
 

@@ -95,8 +95,8 @@ final class RoomRemoval {
     }
 
     /**
-     * Returns the next batch for a room that has ended, or null if nothing is left. The batch is refused if somebody has
-     * created a room at the same address in the meantime.
+     * Returns the next batch for a room that has ended, or null if nothing is left. The batch is refused if a new room
+     * has been created at the same address in the meantime.
      */
     static @Nullable Change remains(Tables tables, String room, String notice) {
         List<Occupant> occupants = occupants(tables, room);

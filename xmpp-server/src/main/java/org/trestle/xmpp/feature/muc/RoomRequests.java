@@ -25,9 +25,11 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What comes to the address of a service, a room, or somebody in it. On the sender's loop. */
+/**
+ * Dispatches the stanzas that are addressed to a room service, a room or an occupant. Runs on the sender's event loop.
+ */
 final class RoomRequests {
-    /** With these somebody's server or client says that he is not there any more (XEP-0045 18.2). */
+    /** The error conditions with which a server or client reports that an occupant is unreachable (XEP-0045 18.2). */
     private static final Set<Condition> GONE = EnumSet.of(
             Condition.GONE,
             Condition.ITEM_NOT_FOUND,
@@ -72,14 +74,14 @@ final class RoomRequests {
     static Jid from(Stanza stanza) {
         Jid from = stanza.from();
         if (from == null) {
-            throw new IllegalArgumentException("a stanza for a room has a sender");
+            throw new IllegalArgumentException("a stanza for a room must have a sender");
         }
         return from;
     }
 
     void take(Stanza stanza, Jid to, @Nullable Source source) {
         if (!(source instanceof Endpoint sender)) {
-            return; // this server's own word that somebody is gone: his session ends by itself
+            return; // A bounce from this server. The occupant is removed when its session ends.
         }
         try {
             work.admit(stanza, sender);
@@ -123,13 +125,14 @@ final class RoomRequests {
 
     private void presence(Presence presence, Jid to, Endpoint sender) throws Refused {
         if (presence.type() == Presence.Type.AVAILABLE) {
-            Refused.when(!(to instanceof FullJid), Condition.JID_MALFORMED, "say with which name: room@service/name");
+            Refused.when(
+                    !(to instanceof FullJid), Condition.JID_MALFORMED, "a nickname is required: room@service/nickname");
             FullJid as = (FullJid) to;
             if (isMistaken(presence, as, sender)) {
                 work.inOrder(
                         presence,
                         sender,
-                        () -> { // he may have asked to enter just before
+                        () -> { // An earlier join may have completed meanwhile.
                             if (isMistaken(presence, as, sender)) {
                                 sender.deliver(RoomEntry.gone(as, from(presence)), null);
                             } else {
@@ -145,7 +148,10 @@ final class RoomRequests {
         }
     }
 
-    /** Who had to go and does not ask to enter again believes that he is still in the room (XEP-0045 7.2.1). */
+    /**
+     * Returns whether the sender was removed but still believes that it is in the room, because it does not ask to join
+     * (XEP-0045 7.2.1).
+     */
     private boolean isMistaken(Presence presence, FullJid as, Endpoint sender) {
         return book.at(as.bareJid()).hasExpelled(sender.id()) && presence.child("x", Muc.NAMESPACE) == null;
     }
@@ -183,13 +189,15 @@ final class RoomRequests {
         } else if (to instanceof BareJid room) {
             toRoom(book.rules(to.domain()).areMeetings() ? identified(message, sender) : message, room, sender);
         } else if (!book.rules(to.domain()).takes(message, sender)) {
-            throw new Refused(Condition.SERVICE_UNAVAILABLE, "a service takes no messages, its rooms do");
+            throw new Refused(
+                    Condition.SERVICE_UNAVAILABLE, "the room service does not accept messages; send them to a room");
         }
     }
 
     /**
-     * Reactions and replies in a meeting name a message by its id. Who sends none gets one that is the same when he sends it again
-     * over another node, and does not show his session.
+     * Adds an ID to a groupchat message that has none, because reactions and replies in a meeting refer to messages by
+     * ID. The ID stays the same if the client resends the message through another node, and does not reveal the
+     * session.
      */
     private static Message identified(Message message, Endpoint sender) {
         if (message.id() != null || message.type() != Message.Type.GROUPCHAT) {
@@ -211,9 +219,9 @@ final class RoomRequests {
 
     private void toRoom(Message message, BareJid room, Endpoint sender) throws Refused {
         if (message.type() == Message.Type.GROUPCHAT) {
-            // What a client sends again over another node may be in the log already.
+            // A message that the client resends through another node may already have been committed.
             boolean isRepeated = sender instanceof ClientSession session && session.hasReturned();
-            int number = sender.number(); // of this stanza only while it is being routed
+            int number = sender.number(); // Valid only while this stanza is being routed.
             if (sender instanceof ClientSession session && session.wasCommitted(number)) {
                 return;
             }
@@ -246,7 +254,7 @@ final class RoomRequests {
                     Element x = Refused.without(
                             message.child("x", Muc.USER),
                             Condition.BAD_REQUEST,
-                            "a message to all in a room is of type groupchat");
+                            "a message to all occupants must have the type groupchat");
                     return talk.invite(live, message, x, sender.id(), afterwards);
                 },
                 () -> afterwards.forEach(each -> switchboard.route(RoomLetters.onBehalfOf(sender, each), null)));

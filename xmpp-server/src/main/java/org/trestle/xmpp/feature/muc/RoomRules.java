@@ -16,60 +16,66 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * In what the rooms of a service differ from others. Any thread, and some of it on the one that applies the log: nothing may block.
- * What is asked for a change must follow from the replicated state, and is asked again when somebody else was faster.
+ * The ways in which the rooms of a service differ from plain XEP-0045. The methods may be called on any thread,
+ * including the one that applies the log, and must not block.
+ *
+ * <p>A result that affects a change must derive from the replicated state. The method is called again if the change
+ * conflicts with another one.
  */
 public interface RoomRules {
-    /** XEP-0045 as it is. */
+    /** Plain XEP-0045 behavior. */
     RoomRules USUAL = new RoomRules() {};
 
     /**
-     * Whether its rooms are for one meeting each: open at once, everybody sees who the others are, nobody finds them in a list or
-     * learns of them from outside, and they end with the last occupant, and all that was said with them.
+     * Returns whether each room serves one meeting. Such a room is unlocked from the start, non-anonymous, unlisted and
+     * closed to queries from outside. It is deleted with its history when the last occupant leaves.
      */
     default boolean areMeetings() {
         return false;
     }
 
-    /** Why this one cannot begin a room; null when he can. */
+    /** Returns the error if the user may not create the room, and otherwise null. */
     default @Nullable StanzaError founding(BareJid room, Jid founder) {
         return null;
     }
 
-    /** A room begins with this change: what else there is to write down, in tables {@link Rooms#BELONGINGS}. */
+    /** Adds further writes, to the {@link Rooms#BELONGINGS} tables, to the change that creates a room. */
     default void founded(Change.Builder change, BareJid room, long now) {}
 
-    /** What a new room is about; null when nobody has said so. */
+    /** Returns the initial subject of a new room, or null if there is none. */
     default @Nullable String subject(BareJid room) {
         return null;
     }
 
-    /** Whether a room waits for people who come back, though nobody is in it. */
+    /** Returns whether an empty room is kept because users are expected to return. */
     default boolean isAwaited(BareJid room) {
         return false;
     }
 
-    /** Why nobody but others can have this name in a room; null when he can. */
+    /** Returns the error if the user may not use this nickname, and otherwise null. */
     default @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
         return null;
     }
 
-    /** Whether he owns each room, needs no password, and takes nobody's place. */
+    /**
+     * Returns whether the user is a service account, which owns every room, needs no password and does not count
+     * towards the occupant limit.
+     */
     default boolean isHelper(Jid who) {
         return false;
     }
 
-    /** Whether nobody in a room can send him away or take his powers: without him there is no meeting. */
+    /** Returns whether the meeting depends on this user, so that no occupant may kick or demote it. */
     default boolean isNeeded(Jid who) {
         return false;
     }
 
-    /** As what somebody comes in; null when that is up to the room. */
+    /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
     default @Nullable Affiliation affiliation(BareJid room, Jid who) {
         return null;
     }
 
-    /** What a newcomer is told who does not get in for this reason. */
+    /** Returns the error to send to a user whose join was refused with {@code why}. */
     default StanzaError refusal(BareJid room, Presence newcomer, StanzaError why) {
         return why;
     }
@@ -84,60 +90,69 @@ public interface RoomRules {
         return said;
     }
 
-    /** What only he himself reads in his presence. */
+    /** Returns the elements that are added only to the occupant's self-presence. */
     default List<Element> ownPresence(Occupant who) {
         return List.of();
     }
 
-    /** Why he cannot ask this of another occupant; null when he can. */
+    /** Returns the error if the occupant may not send this request to another occupant, and otherwise null. */
     default @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
         return null;
     }
 
-    /** What somebody says to all, and what the server adds. */
+    /** Returns an occupant's groupchat message with the elements that the server adds. */
     default Message message(Occupant who, Message said) {
         return said;
     }
 
-    /** Whether one of them is told of the other's presence, and of what he says. */
+    /** Returns whether {@code receiver} gets the presence and messages of {@code other}. */
     default boolean sees(BareJid room, Jid receiver, Jid other) {
         return true;
     }
 
     /**
-     * With this change only members get in, or everybody again: what else there is to write down. What is returned is said to all by
-     * the one who did it.
+     * Adds further writes to a change that turns members-only on or off. The returned elements are broadcast in the
+     * name of the occupant who made the change.
      */
     default List<Element> configured(Change.Builder change, BareJid room, boolean membersOnly) {
         return List.of();
     }
 
-    /** What somebody says to all by inviting this one. */
+    /** Returns the elements that are broadcast in the inviter's name when this user is invited. */
     default List<Element> invited(BareJid room, Jid whom) {
         return List.of();
     }
 
-    /** What else a room says of itself, also to its owners in its form: names such as {@code muc#roominfo_meetingId}. */
+    /**
+     * Returns additional fields, such as {@code muc#roominfo_meetingId}, for the room's service discovery information
+     * and its configuration form.
+     */
     default Map<String, String> fields(BareJid room) {
         return Map.of();
     }
 
-    /** Whether people wait before they get into the room that this one belongs to: it says so of itself, too. */
+    /**
+     * Returns whether the main room to which this room belongs has a lobby. This room then also advertises itself as
+     * members-only.
+     */
     default boolean isBehindDoor(BareJid room) {
         return false;
     }
 
-    /** What else the service says it can do. */
+    /** Returns additional features that the service advertises. */
     default List<String> features() {
         return List.of();
     }
 
-    /** Takes a message to the service itself; false when it takes none. */
+    /** Handles a message to the service itself. Returns false if the service does not accept it. */
     default boolean takes(Message message, Endpoint sender) {
         return false;
     }
 
-    /** What a newcomer reads before he sees himself in the room; asked on his session's node. */
+    /**
+     * Returns the stanzas that a joining occupant receives before its self-presence. Called on the nodes that deliver
+     * to its session.
+     */
     default List<Stanza> greeting(BareJid room, Occupant newcomer) {
         return List.of();
     }

@@ -15,11 +15,11 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.session.LocalDomains;
 
 /**
- * The domains that have rooms: {@code conference} below each domain of this server, unless an operator has taken it away, and those
- * that he has added. One volatile read a question.
+ * The domains that host rooms: the {@code conference} subdomain of each local domain, unless an operator has removed
+ * it, and the domains that an operator has added. A lookup costs one volatile read.
  */
 public final class RoomServices {
-    /** The replicated table: a domain, and whether it has rooms. */
+    /** The replicated table that maps a domain to whether it hosts rooms. */
     public static final String TABLE = "room-services";
 
     private static final String USUAL = "conference.";
@@ -33,7 +33,10 @@ public final class RoomServices {
         this.domains = domains;
     }
 
-    /** {@code gone} is told of each that has no rooms any more, on the thread that applies the log. */
+    /**
+     * Starts to follow the tables. {@code gone} is called, on the thread that applies the log, for each domain that
+     * stops hosting rooms.
+     */
     Subscription follow(Consumer<String> gone) {
         Subscription own = tables.watch(TABLE, (before, after) -> refresh(gone));
         Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(gone));
@@ -51,7 +54,7 @@ public final class RoomServices {
         before.stream().filter(each -> !now.contains(each)).forEach(gone);
     }
 
-    /** In order; {@code domains} are those of this server. */
+    /** Returns the room domains in sorted order. {@code domains} are the local domains. */
     public static Set<String> all(Tables tables, Iterable<String> domains) {
         Set<String> all = new TreeSet<>();
         domains.forEach(each -> all.add(USUAL + each));
@@ -66,13 +69,13 @@ public final class RoomServices {
     }
 
     /**
-     * What is in use.
+     * The usage of one service.
      *
-     * @param people as often as they are in one of its rooms
+     * @param people the number of occupants; a user counts once for each room
      */
     public record Use(String domain, int rooms, int people) {}
 
-    /** Of each service, in order. */
+    /** Returns the usage of each service, sorted by domain. */
     public static List<Use> uses(Tables tables, Iterable<String> domains) {
         Map<String, Integer> rooms = count(tables.rows(RoomBook.ROOMS));
         Map<String, Integer> people = count(tables.rows(RoomBook.OCCUPANTS));
@@ -91,12 +94,12 @@ public final class RoomServices {
         return count;
     }
 
-    /** Gives a domain rooms, or takes them away with all who are in them. */
+    /** Enables or disables rooms on a domain. Disabling removes all occupants. */
     public static CompletionStage<Tables.Outcome> set(Tables tables, String domain, boolean on) {
         return tables.commit(put(Change.of(), domain, on).build());
     }
 
-    /** Adds that to a change; null: as if nobody had said anything. */
+    /** Adds the same setting to a change. A null value restores the default. */
     public static Change.Builder put(Change.Builder change, String domain, @Nullable Boolean on) {
         return on == null
                 ? change.delete(TABLE, domain)
@@ -111,7 +114,10 @@ public final class RoomServices {
         return known.contains(domain);
     }
 
-    /** Those that people of this domain are told of: its own, and those that are below no domain of this server. */
+    /**
+     * Returns the services that are advertised to users of this domain: its own, and those that are not below any local
+     * domain.
+     */
     Set<String> of(String domain) {
         Set<String> all = new TreeSet<>();
         for (String each : known) {

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What is said in a room: to all, to one, and to those who are not here yet (XEP-0045 7.4, 7.5, 7.8, 8.1). */
+/** Handles groupchat messages, private messages, invitations and subject changes (XEP-0045 7.4, 7.5, 7.8, 8.1). */
 final class RoomTalk {
     private static final String HINTS = "urn:xmpp:hints";
 
@@ -38,12 +38,14 @@ final class RoomTalk {
         return sender;
     }
 
-    /** To everybody; {@code number} is the one that its session has given it. */
+    /** Handles a groupchat message. {@code number} is its sequence number in the sender's session. */
     Change toAll(LiveRoom live, Message message, String session, int number, long now) throws Refused {
         Room room = RoomEntry.room(live);
         Occupant sender = sender(live, session);
         Refused.when(
-                sender.role() == Role.VISITOR, Condition.FORBIDDEN, "only those with a voice may speak in this room");
+                sender.role() == Role.VISITOR,
+                Condition.FORBIDDEN,
+                "only occupants with voice may send messages to this room");
         byte[] content = Muc.cleaned(message);
         String id = message.id();
         String lang = message.lang();
@@ -63,11 +65,11 @@ final class RoomTalk {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             book.limits().checkSubject(live, sender.jid(), content);
-            book.put(change, live, sender, sender.version()); // only while he is what he is now
+            book.put(change, live, sender, sender.version()); // Conflicts with a concurrent change of the sender.
             byte[] later = Muc.with(content, OccupantIds.element(said.occupant()), Muc.delay(live.address(), now))
                     .bytes();
             book.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
-            book.tell(change, live, List.of(said), origin); // newcomers get the last one, behind what was said
+            book.tell(change, live, List.of(said), origin); // Joining users get the subject after the history.
         } else if (isRead(message.content())) {
             book.say(
                     change,
@@ -81,8 +83,8 @@ final class RoomTalk {
     }
 
     /**
-     * Whether newcomers are to read it, too: what has words in it, or secret ones, and not what its sender wants nobody to keep
-     * (XEP-0334).
+     * Returns whether a message belongs in the history: it has a body, is encrypted or has a store hint, and has no
+     * no-store hint (XEP-0334).
      */
     private static boolean isRead(Payload content) {
         return !content.hasChild("no-store", HINTS)
@@ -91,30 +93,30 @@ final class RoomTalk {
                         || content.hasChild("store", HINTS));
     }
 
-    /** XEP-0045 8.1: a subject, and nothing else that is to be read. */
+    /** Returns whether a message changes the subject: it has a subject, but no body or thread (XEP-0045 8.1). */
     static boolean isSubject(Message message) {
         return message.child("subject", Namespaces.CLIENT) != null
                 && message.child("body", Namespaces.CLIENT) == null
                 && message.child("thread", Namespaces.CLIENT) == null;
     }
 
-    /** To one of them, who sees that it is private. */
+    /** Forwards a private message to an occupant, marked as coming through the room. */
     void toOne(LiveRoom live, Message message, String session, String nick) throws Refused {
         Refused.when(
                 message.type() == Message.Type.GROUPCHAT,
                 Condition.BAD_REQUEST,
-                "what is for one of them is no message to all");
+                "a private message must not have the type groupchat");
         Room room = RoomEntry.room(live);
         Occupant sender = sender(live, session);
         Refused.when(
                 !room.privacy().letsWhisper(sender.role()),
                 Condition.FORBIDDEN,
-                "you may send no private messages in this room");
+                "you are not allowed to send private messages in this room");
         List<Occupant> receivers = live.sessions(nick);
         receivers = receivers.stream()
                 .filter(each -> book.rules(live).sees(live.address(), each.jid(), sender.jid()))
                 .toList();
-        Refused.when(receivers.isEmpty(), Condition.ITEM_NOT_FOUND, "nobody in this room has this name");
+        Refused.when(receivers.isEmpty(), Condition.ITEM_NOT_FOUND, "no occupant has this nickname");
         Payload content = Muc.with(
                 Muc.cleaned(message), Element.of("x", Muc.USER).build(), OccupantIds.element(room.idOf(sender.jid())));
         for (Occupant each : receivers) {
@@ -125,7 +127,10 @@ final class RoomTalk {
         }
     }
 
-    /** Invitations and what is answered to them, through the room (7.8.2). Who may not come yet becomes a member. */
+    /**
+     * Handles mediated invitations and declines (XEP-0045 7.8.2). In a members-only room, an invitee without an
+     * affiliation becomes a member.
+     */
     @Nullable
     Change invite(LiveRoom live, Message message, Element x, String session, List<Message> afterwards) throws Refused {
         Room room = RoomEntry.room(live);
@@ -137,16 +142,16 @@ final class RoomTalk {
         Jid from = RoomRequests.from(message);
         boolean runs = room.affiliation(from).atLeast(Affiliation.ADMIN);
         Occupant sender =
-                runs ? live.with(session) : sender(live, session); // who runs it may be in another one just now
+                runs ? live.with(session) : sender(live, session); // An administrator need not be in the room.
         Refused.when(
                 !runs && (!room.config().invites() || room.config().membersOnly()),
                 Condition.FORBIDDEN,
-                "only those who run this room may invite others");
+                "only administrators and owners may invite users to this room");
         Set<String> members = new LinkedHashSet<>();
         List<RoomEvent> said = new ArrayList<>();
         for (Element invite : x.children()) {
             Jid to = invite.is("invite", Muc.USER) ? Jid.parse(String.valueOf(invite.attribute("to"))) : null;
-            Refused.when(to == null, Condition.JID_MALFORMED, "an invitation needs the address of whom it is for");
+            Refused.when(to == null, Condition.JID_MALFORMED, "an invitation must contain the JID of the invitee");
             if (to != null) {
                 if (room.config().membersOnly() && room.affiliation(to) == Affiliation.NONE) {
                     members.add(to.bare().toString());

@@ -12,9 +12,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.PeerPriorities;
 
 /**
- * Decides who is charged for a row of a room, and how much. A charge estimates the heap that the row occupies on each node,
- * including its decoded form. An occupant pays for its presence and its messages in the history. All other rows are charged
- * to the creator of the room, or to the meeting itself in the rooms of Jitsi Meet. Thread-safe.
+ * Decides who is charged for a row of a room, and how much. A charge estimates the heap that the row occupies on each
+ * node, including its decoded form. An occupant pays for its presence and its messages in the history. All other rows
+ * are charged to the creator of the room, or to the meeting itself in the rooms of Jitsi Meet. Thread-safe.
  */
 final class RoomTariff {
     /** The key is a room and the value the bare JID that is charged for it. Granting ownership does not move the charge. */

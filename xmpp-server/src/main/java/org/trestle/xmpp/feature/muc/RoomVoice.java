@@ -29,13 +29,16 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Tells the occupants that are connected to this node what has happened. On the thread that applies the log, which only puts the
- * stanzas together; {@link RoomDelivery} has them written.
+ * Turns committed room events into stanzas for the occupants that this node serves. Runs on the thread that applies the
+ * log, which only builds the stanzas; {@link RoomDelivery} passes them to the event loops for writing.
  */
 final class RoomVoice {
     private static final String ITSELF = "";
 
-    /** Banned, kicked, no member any more, the service ends, an error (XEP-0045 15.6.2). */
+    /**
+     * The status codes of an involuntary removal: ban, kick, loss of membership, service shutdown and error (XEP-0045
+     * 15.6.2).
+     */
     private static final Set<Integer> EXPELLED = Set.of(301, 307, 321, 322, 332, 333);
 
     private final RoomBook book;
@@ -57,7 +60,7 @@ final class RoomVoice {
         }
     }
 
-    /** All that came with one entry was told: each loop is woken once for it. */
+    /** Called after a batch of log entries has been applied, so that each event loop is woken only once for it. */
     void settled() {
         delivery.settled();
     }
@@ -121,11 +124,12 @@ final class RoomVoice {
         }
     }
 
-    /** It had lost its place, or its voice, before its turn came. */
+    /** Bounces a message whose sender left the room or lost voice before the message was committed. */
     private void refused(LiveRoom live, Said said) {
         Endpoint sender = endpoints.get(said.session());
         Stanza error = StanzaError.of(
-                        Condition.NOT_ACCEPTABLE, "you were not in this room any more, or could not speak")
+                        Condition.NOT_ACCEPTABLE,
+                        "the message was not delivered because you had left the room or lost voice")
                 .error(new Message(
                         Message.Type.GROUPCHAT, live.address(), null, empty(said.id()), null, Payload.EMPTY));
         if (sender != null && error != null) {
@@ -139,13 +143,16 @@ final class RoomVoice {
 
     // Presence.
 
-    /** The newcomer is told of the others first, of himself then, and of what was said last (XEP-0045 7.2). */
+    /**
+     * Sends a joining occupant the presence of the others, its self-presence, the history and the subject, in that
+     * order (XEP-0045 7.2).
+     */
     private void came(LiveRoom live, Came came, Origin origin) {
         live.admit(came.session());
         Occupant who = live.with(came.session());
         Room room = live.room();
         if (who == null || room == null) {
-            return; // the room has ended in the meantime
+            return; // The room has ended in the meantime.
         }
         RoomRules rules = book.rules(live);
         List<Integer> codes = new ArrayList<>(came.codes());
@@ -192,7 +199,10 @@ final class RoomVoice {
         }
     }
 
-    /** By another role or setting he comes or goes in the eyes of the others. */
+    /**
+     * Broadcasts that an occupant has become visible or hidden because its role or the room's configuration has
+     * changed.
+     */
     private void turned(LiveRoom live, String nick) {
         live.takeTurned(nick);
         Occupant who = live.called(nick);
@@ -218,12 +228,12 @@ final class RoomVoice {
 
     private static Stanza required(@Nullable Stanza stanza) {
         if (stanza == null) {
-            throw new IllegalStateException("presence is for everybody");
+            throw new IllegalStateException("an occupant must receive its self-presence");
         }
         return stanza;
     }
 
-    /** Always the last thing that a newcomer gets (XEP-0045 7.2.15). */
+    /** Returns the subject message, which is always the last stanza of a join (XEP-0045 7.2.15). */
     private static Stanza subject(LiveRoom live, Room room, Occupant to) {
         Room.Subject subject = room.subject();
         return subject == null
@@ -241,7 +251,7 @@ final class RoomVoice {
                         Payload.of(subject.content()));
     }
 
-    /** An occupant as a newcomer finds him. */
+    /** Returns the presence of an existing occupant for a joining one. */
     private static Presence seen(LiveRoom live, Room room, Occupant who, Occupant by) {
         Faces.Face face = live.faces().of(who, room.affiliation(who.jid()), each -> face(live, room, each));
         boolean named = room.config().open() || by.role() == Role.MODERATOR;
@@ -260,7 +270,10 @@ final class RoomVoice {
         return new Faces.Face(who, affiliation, live.of(who.nick()), seen[0], seen[1]);
     }
 
-    /** His presence as each of them sees it: moderators and he himself see who he really is. */
+    /**
+     * Returns an occupant's presence for each recipient. In a semi-anonymous room, only moderators and the occupant
+     * itself see the real JID.
+     */
     private Line present(LiveRoom live, Occupant who, List<Integer> codes, Reason reason) {
         Room room = live.room();
         if (room == null) {

@@ -19,22 +19,26 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Brings what was decided into the log. Who changes something in a room waits for it before his next stanza is looked at, because
- * that one may depend on it; messages do not wait for each other. All methods are called on the sender's loop.
+ * Commits room changes to the log, and retries them after conflicts. A sender's next stanza waits until the sender's
+ * previous change has been committed, because it may depend on that change. Groupchat messages do not wait for each
+ * other. All methods are called on the sender's event loop.
  */
 final class RoomWork {
-    /** Somebody else changed the same thing first so many times in a row. */
+    /** A request is refused after this many consecutive conflicts. */
     private static final int ATTEMPTS = 20;
 
-    /** Messages of this node that the log has not answered for: who sends more is not read meanwhile. */
+    /** Senders get backpressure while this node has more than this many uncommitted messages. */
     private static final int MANY = 500;
 
-    /** Milliseconds between the entries that messages go into, and in a room with many readers, who are told of all in an entry at once. */
+    /**
+     * The milliseconds between two batches of messages. A large room uses the longer period, because its occupants
+     * receive all messages of a log entry in one write.
+     */
     private static final int PERIOD = 5;
 
     private static final int CROWD_PERIOD = 20;
 
-    /** What is to be changed, as the room is now; null when nothing is. */
+    /** Computes a change from the current state of the room. Returns null if nothing changes. */
     interface Decision {
         @Nullable
         Change decide() throws Refused;
@@ -63,7 +67,7 @@ final class RoomWork {
         backlog.admit(stanza, sender);
     }
 
-    /** Does this behind what the sender asked for before; {@code done} runs when it is there. */
+    /** Commits a change after the sender's earlier requests. {@code done} runs when it has been applied. */
     void change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         inTurn(stanza, sender, decision, done, this::attemptNow);
     }
@@ -85,15 +89,15 @@ final class RoomWork {
     }
 
     /**
-     * The same for what counts for others: it is decided when this node knows who has come in over another one, and {@code done} runs
-     * when every node that can be reached goes by it.
+     * Like {@link #change}, for changes that affect other users. The change is computed after this node has caught up
+     * with joins through other nodes, and {@code done} runs when every reachable node has applied it.
      */
     void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         Runnable told = () -> tables.everywhere().whenComplete((there, lost) -> sender.afterwards(done));
         inTurn(stanza, sender, decision, told, this::catchUp);
     }
 
-    /** How a decision is first tried. */
+    /** Starts the first attempt of a change. */
     private interface Way {
         void take(Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> over);
     }
@@ -116,7 +120,10 @@ final class RoomWork {
         attempt(stanza, sender, decision, done, over, 1);
     }
 
-    /** Another node may know more already: that of who has just opened the room, say. */
+    /**
+     * Catches up with the log before the attempt. Another node may already have applied more, such as the creation of
+     * the room.
+     */
     private void catchUp(
             Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> over) {
         tables.barrier()
@@ -160,13 +167,14 @@ final class RoomWork {
                 refuse(
                         stanza,
                         sender,
-                        new Refused(Condition.RESOURCE_CONSTRAINT, "too many change this room now; try again"));
+                        new Refused(
+                                Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"));
                 over.complete(null);
             }
         }));
     }
 
-    /** Null when nothing is to be changed. */
+    /** Computes and submits the change. Returns null if nothing changes. */
     private @Nullable CompletionStage<Tables.Outcome> write(
             Endpoint sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> way) throws Refused {
         try {
@@ -178,10 +186,10 @@ final class RoomWork {
     }
 
     private static Refused tooLong() {
-        return new Refused(Condition.POLICY_VIOLATION, "this is longer than what a room takes");
+        return new Refused(Condition.POLICY_VIOLATION, "this stanza is too large for a room");
     }
 
-    /** With the other messages that come at this time. */
+    /** Commits a message in one batch with the other messages that arrive at about the same time. */
     private CompletionStage<Tables.Outcome> commit(Change change, Endpoint sender, boolean toCrowd) {
         CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
         pace.add(sender.loop(), () -> {
@@ -201,7 +209,7 @@ final class RoomWork {
         return written;
     }
 
-    /** A message: it goes into the log at once, unless its sender still waits for something else. */
+    /** Commits a groupchat message immediately, unless an earlier request of its sender is still pending. */
     void say(Stanza stanza, Endpoint sender, boolean toCrowd, Decision decision) {
         if (turns.containsKey(sender.id())) {
             CompletableFuture<Void> said = new CompletableFuture<>();
@@ -215,12 +223,12 @@ final class RoomWork {
         }
     }
 
-    /** A part of what a stanza asks for. */
+    /** A part of the handling of a stanza that commits nothing. */
     interface Step {
         void take() throws Refused;
     }
 
-    /** At once, or behind what the sender has asked for before: it may depend on that. */
+    /** Runs a step immediately, or after the sender's pending requests, on which it may depend. */
     void inOrder(Stanza stanza, Endpoint sender, Step step) throws Refused {
         if (!turns.containsKey(sender.id())) {
             step.take();

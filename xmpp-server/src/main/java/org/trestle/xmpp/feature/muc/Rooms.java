@@ -19,11 +19,11 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What other features see of rooms, and do in them as the service itself. Any thread. */
+/** The API through which other features read rooms and act as the room service. Thread-safe. */
 public final class Rooms {
     /**
-     * What the names of tables begin with whose rows belong to rooms: the key is the room's Jid, or begins with it and a slash. They
-     * go with the room, in one step.
+     * The name prefix of tables whose rows belong to a room. A key is the room JID, optionally followed by a slash and
+     * a suffix. The rows are deleted together with the room.
      */
     public static final String BELONGINGS = "of-room.";
 
@@ -50,7 +50,10 @@ public final class Rooms {
         this.timers = timers;
     }
 
-    /** Which rules a domain has; null when it has no rooms but those that an operator has given it. */
+    /**
+     * Sets the function that returns the rules of a domain. It returns null for a domain on which no feature provides
+     * rooms.
+     */
     public void rules(Function<String, @Nullable RoomRules> byDomain) {
         book.rules(byDomain);
     }
@@ -63,18 +66,18 @@ public final class Rooms {
         book.extend(extension);
     }
 
-    // What there is.
+    // Queries.
 
     public boolean exists(BareJid room) {
         return book.at(room).room() != null;
     }
 
-    /** One for each name, in the order in which they came; empty when there is no such room. */
+    /** Returns the primary session of each nickname in join order, or an empty list if the room does not exist. */
     public List<Occupant> in(BareJid room) {
         return book.at(room).names();
     }
 
-    /** Who is in a room, by the tables alone. */
+    /** Returns the occupants of a room, using only the replicated tables. */
     public static List<Occupant> in(Tables tables, BareJid room) {
         String prefix = room + "/";
         return tables.rows(RoomBook.OCCUPANTS, prefix).stream()
@@ -83,12 +86,12 @@ public final class Rooms {
                 .toList();
     }
 
-    /** Who is there with this session; null when nobody is. */
+    /** Returns the occupant with this session, or null if the session is not in the room. */
     public @Nullable Occupant with(BareJid room, String session) {
         return book.at(room).with(session);
     }
 
-    /** Those that this session is in. */
+    /** Returns the rooms that the session is in. */
     public List<BareJid> of(String session) {
         return book.roomsOf(session).stream().map(LiveRoom::address).toList();
     }
@@ -100,7 +103,7 @@ public final class Rooms {
                 && RoomTalk.isSubject(message);
     }
 
-    /** Whether others wait until somebody lets them in. */
+    /** Returns whether non-members must be admitted before they can join. */
     public boolean isMembersOnly(BareJid room) {
         Room known = book.at(room).room();
         return known != null && known.config().membersOnly();
@@ -111,7 +114,7 @@ public final class Rooms {
         return known == null ? Affiliation.NONE : known.affiliation(who);
     }
 
-    /** What it is about; empty when nobody has said so. */
+    /** Returns the subject, or an empty string if there is none. */
     public String subjectOf(BareJid room) {
         Room known = book.at(room).room();
         Room.Subject subject = known == null ? null : known.subject();
@@ -119,28 +122,31 @@ public final class Rooms {
         return said == null ? "" : said.text();
     }
 
-    /** The same for one room from its beginning to its end, and another one for the next room of this name; null when there is none. */
+    /**
+     * Returns an ID that is constant for the lifetime of a room and differs for the next room at the same address.
+     * Returns null if the room does not exist.
+     */
     public @Nullable String identity(BareJid room) {
         Room known = book.at(room).room();
         return known == null ? null : known.identity();
     }
 
-    // What the service does. Each completes when it is done on this node: false when there is no such room.
+    // Actions of the service. Each completes when this node has applied it, with false if the room does not exist.
 
-    /** The room itself says this to all, as a message of type groupchat. */
+    /** Broadcasts a groupchat message from the room itself. */
     public CompletionStage<Boolean> say(BareJid room, Element... content) {
         byte[] bytes = Payload.of(content).bytes();
         Said said = new Said("", "", "", "", "", bytes, timers.now().toEpochMilli());
         return change(room, (live, known, change) -> book.tell(change, live, List.of(said)));
     }
 
-    /** This one says something to all by what he does. */
+    /** Broadcasts a notification in the name of an occupant. */
     public CompletionStage<Boolean> say(BareJid room, Occupant who, Element content) {
         return change(
                 room, (live, known, change) -> book.tell(change, live, List.of(RoomEvent.said(known, who, content))));
     }
 
-    /** Says what a room is about from now on. */
+    /** Changes the subject of a room. */
     public CompletionStage<Boolean> subject(BareJid room, String text) {
         byte[] bytes = RoomEntry.subject(text);
         long now = timers.now().toEpochMilli();
@@ -150,12 +156,15 @@ public final class Rooms {
         });
     }
 
-    /** Its configuration has changed: all read what it says of itself again (status 104). */
+    /**
+     * Notifies the occupants of a configuration change, so that they read the room's information again (status code
+     * 104).
+     */
     public CompletionStage<Boolean> reconfigured(BareJid room) {
         return change(room, (live, known, change) -> book.tell(change, live, List.of(new Reconfigured(List.of(104)))));
     }
 
-    /** Makes somebody a member, say; who is in the room is told. */
+    /** Changes a user's affiliation, and notifies the occupants if the user is in the room. */
     public CompletionStage<Boolean> affiliate(BareJid room, Jid whom, Affiliation as) {
         return change(room, (live, known, change) -> {
             Room now = known.with(whom.bare().toString(), as);
@@ -175,7 +184,7 @@ public final class Rooms {
         });
     }
 
-    /** All go, and the room with them; {@code instead}: where to. */
+    /** Destroys a room and removes all occupants. {@code instead} is the alternate room, if any. */
     public CompletionStage<Boolean> end(BareJid room, @Nullable String reason, @Nullable BareJid instead) {
         Element told = RoomRemoval.notice(reason, instead);
         return commit(
@@ -187,7 +196,7 @@ public final class Rooms {
                 1);
     }
 
-    /** The same as a part of something else that is written. */
+    /** Adds the destruction of a room to a larger change. */
     public void end(Change.Builder change, BareJid room, @Nullable String reason, @Nullable BareJid instead) {
         LiveRoom live = book.at(room);
         Room known = live.room();
@@ -220,7 +229,7 @@ public final class Rooms {
         Change decide();
     }
 
-    /** As it is now, again when somebody else was faster. */
+    /** Computes the change from the current state and commits it. Retries after a conflict. */
     private CompletionStage<Boolean> commit(Decision decision, int number) {
         Change change = decision.decide();
         if (change == null) {

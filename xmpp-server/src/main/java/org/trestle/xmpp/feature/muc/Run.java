@@ -10,13 +10,17 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Events in a row for the same readers on one event loop. Each reader gets all of them before the next one's turn, while his connection
- * is in the processor's cache. Filled on the thread that applies the log, then run on that loop.
+ * A batch of consecutive events for the same recipients on one event loop. All events are written to one recipient
+ * before the next, while its connection is in the CPU cache. Filled on the thread that applies the log, and then run on
+ * the event loop.
  */
 final class Run implements Runnable {
     record Reader(Occupant who, Endpoint endpoint) {}
 
-    /** @param stanzas one for each reader, and null for who is not told; or one for all of them */
+    /**
+     * @param stanzas one stanza per recipient, with null for a recipient that gets none; or a single stanza for all
+     *     recipients
+     */
     private record Event(
             @Nullable Stanza[] stanzas,
             long entry,
@@ -37,7 +41,7 @@ final class Run implements Runnable {
         this.hooks = hooks;
     }
 
-    /** Who gets what is decided now, while the room is as the log says at this place. */
+    /** Adds an event. Its stanzas are built now, while the room's state matches this position in the log. */
     Run add(RoomDelivery.Line line, long entry, int place, @Nullable Jid author) {
         Stanza[] stanzas = new Stanza[line instanceof RoomDelivery.Alike ? 1 : readers.size()];
         for (int i = 0; i < stanzas.length; i++) {
@@ -47,7 +51,10 @@ final class Run implements Runnable {
         return this;
     }
 
-    /** Late, because what one processor has made the other one has to fetch. */
+    /**
+     * Adds the recipient's address. This is done on the recipient's loop, because objects built on another core cause
+     * cache misses.
+     */
     static @Nullable Stanza addressed(@Nullable Stanza stanza, Occupant who) {
         return stanza instanceof Message message && message.to() == null ? message.withTo(who.jid()) : stanza;
     }
@@ -68,7 +75,7 @@ final class Run implements Runnable {
                 }
             }
             if (events.size() >= RoomPace.ENOUGH) {
-                reader.stream().flush(); // the next one has the same buffer then
+                reader.stream().flush(); // The next recipient can then reuse the buffer.
             }
         }
     }

@@ -14,8 +14,9 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.RoomEvent.Said;
 
 /**
- * Messages that the log has kept though nobody was told of them: the sender had lost his place or his voice when their turn came, or
- * they came twice. Each node hides them at once and has them deleted, so that a node that starts later does not find them.
+ * Tracks history rows that were committed but never broadcast, because they were duplicates or their sender had left
+ * the room or lost voice. Each node hides them immediately and then deletes them, so that a node which starts later
+ * does not find them.
  */
 final class Unsaid {
     private static final Duration AGAIN = Duration.ofSeconds(1);
@@ -41,7 +42,7 @@ final class Unsaid {
         keys.remove(key);
     }
 
-    /** Nobody was told of this row; on the thread that applies the log. */
+    /** Hides a row that was not broadcast. Runs on the thread that applies the log. */
     void hide(Row row) {
         if (!row.key().endsWith("/" + RoomBook.PASSING)) {
             keys.add(row.key());
@@ -49,7 +50,9 @@ final class Unsaid {
         }
     }
 
-    /** The same, because its sender could not speak, as far as this node knows the occupants. */
+    /**
+     * Hides a row whose sender was not allowed to send it, provided that this node's view of the occupants is reliable.
+     */
     void refused(LiveRoom live, Row row, Said said) {
         if (isCertain(live, row, said)) {
             hide(row);
@@ -57,8 +60,8 @@ final class Unsaid {
     }
 
     private boolean isCertain(LiveRoom live, Row row, Said said) {
-        // A snapshot or a backup brings many changes at once, the occupants last. Each change of them is an
-        // event: only when there was none since the message does their table say who could speak then.
+        // A snapshot or a backup applies many changes at once, with the occupants last. Every change of an occupant
+        // writes an event, so the occupant table shows who could send the message only if no event has followed it.
         String prefix = live.address() + "/";
         Row last = tables.get(RoomBook.EVENTS, prefix + RoomBook.PASSING);
         return last != null
@@ -76,7 +79,7 @@ final class Unsaid {
 
     private void delete() {
         List<String> some = keys.stream().limit(MOST_AT_ONCE).toList();
-        if (some.isEmpty()) { // another node was faster
+        if (some.isEmpty()) { // Another node has already deleted them.
             next(Duration.ZERO);
             return;
         }

@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Who only listens asks the moderators to be allowed to speak (XEP-0045 7.13, 8.6). */
+/** Handles voice requests from visitors and their approval by moderators (XEP-0045 7.13, 8.6). */
 final class VoiceRequests {
     static final String TYPE = Muc.NAMESPACE + "#request";
     private static final String ROLE = "muc#role";
@@ -26,7 +26,7 @@ final class VoiceRequests {
         this.powers = powers;
     }
 
-    /** A request goes to all moderators; what one of them answers is done. */
+    /** Forwards a request to all moderators, or applies a moderator's reply. */
     @Nullable
     Change take(LiveRoom live, DataForm form, Jid from, String session, List<Message> afterwards) throws Refused {
         RoomEntry.room(live);
@@ -47,7 +47,7 @@ final class VoiceRequests {
             }
             return null;
         }
-        Refused.when(sender.role() != Role.MODERATOR, Condition.FORBIDDEN, "only moderators decide who speaks");
+        Refused.when(sender.role() != Role.MODERATOR, Condition.FORBIDDEN, "only moderators may grant voice");
         if (!answer.equals("1") && !answer.equals("true")) {
             return null;
         }
@@ -62,12 +62,12 @@ final class VoiceRequests {
         return DataForm.of(
                 DataForm.Type.FORM,
                 TYPE,
-                "Somebody wants to speak",
-                "To let this person speak, accept.",
+                "Voice request",
+                "To grant voice to this occupant, approve the request.",
                 List.of(
-                        Field.of(Kind.TEXT_SINGLE, ROLE, "Wants to be", Role.PARTICIPANT.word()),
+                        Field.of(Kind.TEXT_SINGLE, ROLE, "Requested role", Role.PARTICIPANT.word()),
                         Field.of(Kind.JID_SINGLE, JID, "Address", who.jid().toString()),
-                        Field.of(Kind.TEXT_SINGLE, NICK, "Name in the room", who.nick()),
-                        Field.of(Kind.BOOLEAN, ALLOW, "May speak", "0")));
+                        Field.of(Kind.TEXT_SINGLE, NICK, "Room nickname", who.nick()),
+                        Field.of(Kind.BOOLEAN, ALLOW, "Grant voice", "0")));
     }
 }

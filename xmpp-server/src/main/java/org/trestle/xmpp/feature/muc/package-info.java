@@ -1,7 +1,8 @@
 /**
- * Rooms (XEP-0045). Everything that happens in a room is an entry of the cluster's log: each node applies it, and tells those
- * occupants that are connected to it. So all of them see one order, no node leads a room, and what was acknowledged outlives any
- * node. Imports feature, form and below, and `cluster.api`.
+ * Multi-User Chat (XEP-0045). Every room event is an entry in the cluster's log. Each node applies the entry and
+ * delivers it to the occupants that are connected to that node. All occupants therefore see the same order, no node
+ * owns a room, and an acknowledged event survives the failure of any node. May import {@code feature}, {@code form},
+ * the layers below them, and {@code cluster.api}.
  */
 @NullMarked
 package org.trestle.xmpp.feature.muc;

@@ -25,21 +25,21 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlBytes;
 
 /**
- * XEP-0313 over the history that rooms keep for newcomers. Accounts have no archives, changes of the subject are in none, and ids are
- * places in the log, which can be guessed.
+ * Message Archive Management (XEP-0313) on top of the discussion history of rooms. Accounts have no archives, and
+ * subject changes are not archived. Message IDs are log indexes, so they can be guessed.
  */
 public final class ArchiveFeature implements Feature, RoomExtension {
     static final String NAMESPACE = "urn:xmpp:mam:2";
 
-    /** A page is written at once, and must fit into what a session keeps for its client. */
+    /** A page is written at once, so it must fit into the session's buffer of unacknowledged stanzas. */
     private static final int PAGE_BYTES = 512 << 10;
 
-    /** It is repeated in each result. */
+    /** The query ID is limited because every result repeats it. */
     private static final int QUERY_ID_CHARS = 1024;
 
     private final MucFeature muc;
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public ArchiveFeature(MucFeature muc) {
         this.muc = muc;
     }
@@ -72,7 +72,8 @@ public final class ArchiveFeature implements Feature, RoomExtension {
     @Override
     public void take(RoomQuery query) throws Refused {
         Iq iq = query.iq();
-        Refused.when(query.request().attribute("node") != null, Condition.ITEM_NOT_FOUND, "a room has one archive");
+        Refused.when(
+                query.request().attribute("node") != null, Condition.ITEM_NOT_FOUND, "the room archive has no nodes");
         if (iq.type() == Iq.Type.SET) {
             query.read(() -> results(query));
         } else if (query.request().is("metadata", NAMESPACE)) {
@@ -115,7 +116,7 @@ public final class ArchiveFeature implements Feature, RoomExtension {
                 .sum();
     }
 
-    /** The message in its wrapping (XEP-0297), byte for byte as it is. */
+    /** Wraps the unchanged bytes of a message in a forwarded result (XEP-0297). */
     private static Payload result(Archived kept, @Nullable String queryId) {
 
         ByteBuf out = Unpooled.buffer(kept.message().payload().length + 512);

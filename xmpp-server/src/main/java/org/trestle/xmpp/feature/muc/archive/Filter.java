@@ -19,13 +19,13 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Which messages a query is about (XEP-0313 4.1). */
+/** Selects the messages that match an archive query (XEP-0313 4.1). */
 final class Filter {
     private static final String VALIDATE = "http://jabber.org/protocol/xdata-validate";
 
     private Filter() {}
 
-    /** What can be asked for. */
+    /** Returns the form that lists the supported filter fields. */
     static Element form() {
         List<Field> fields = new ArrayList<>(List.of(Field.of(Kind.JID_SINGLE, "with", null)));
         List.of("start", "end", "before-id", "after-id")
@@ -52,7 +52,7 @@ final class Filter {
         if (x == null) {
             return each -> true;
         }
-        DataForm form = Refused.without(DataForm.read(x), Condition.BAD_REQUEST, "this is no form");
+        DataForm form = Refused.without(DataForm.read(x), Condition.BAD_REQUEST, "the data form is malformed");
         List<String> ids = all.stream().map(Archived::id).toList();
         Map<String, Predicate<Archived>> conditions = new HashMap<>();
         for (Field field : form.fields()) {
@@ -60,7 +60,7 @@ final class Filter {
                 Refused.when(
                         conditions.put(field.var(), condition(field, ids)) != null,
                         Condition.BAD_REQUEST,
-                        "a form has each field once");
+                        "a field may occur only once in the form");
             }
         }
         return each -> conditions.values().stream().allMatch(condition -> condition.test(each));
@@ -70,10 +70,15 @@ final class Filter {
         String value = field.values().get(0);
         return switch (field.var()) {
             case DataForm.FORM_TYPE -> {
-                Refused.when(!value.equals(ArchiveFeature.NAMESPACE), Condition.BAD_REQUEST, "this is another form");
+                Refused.when(
+                        !value.equals(ArchiveFeature.NAMESPACE),
+                        Condition.BAD_REQUEST,
+                        "the form has the wrong FORM_TYPE");
                 yield each -> true;
             }
-            case "with" -> from(Refused.without(Jid.parse(value), Condition.JID_MALFORMED, "with is an address"));
+            case "with" ->
+                from(Refused.without(
+                        Jid.parse(value), Condition.JID_MALFORMED, "the field with must contain a valid JID"));
             case "start" -> between(time(value), Instant.MAX);
             case "end" -> between(Instant.MIN, time(value));
             case "before-id" -> among(ids.subList(0, Page.place(ids, value)));
@@ -84,7 +89,8 @@ final class Filter {
                 }
                 yield among(field.values());
             }
-            default -> throw new Refused(Condition.FEATURE_NOT_IMPLEMENTED, "the archive's form has no such field");
+            default ->
+                throw new Refused(Condition.FEATURE_NOT_IMPLEMENTED, "the archive does not support this filter field");
         };
     }
 
@@ -97,7 +103,7 @@ final class Filter {
         return each -> !each.at().isBefore(start) && !each.at().isAfter(end);
     }
 
-    /** By his address in the room, or by his real one as far as the reader may know it. */
+    /** Matches the sender's occupant JID, or the real JID if the reader may see it. */
     private static Predicate<Archived> from(Jid wanted) {
         return each -> is(wanted, each.message().from()) || is(wanted, each.sender());
     }
@@ -110,7 +116,7 @@ final class Filter {
         try {
             return Instant.parse(text.trim());
         } catch (DateTimeParseException unreadable) {
-            throw new Refused(Condition.BAD_REQUEST, "a time is written as 2026-01-31T12:00:00Z");
+            throw new Refused(Condition.BAD_REQUEST, "a time must have the format 2026-01-31T12:00:00Z");
         }
     }
 }

@@ -1,4 +1,7 @@
-/** Message Archive Management (XEP-0313) for rooms: decides which part of a history a query gets. Imports `feature.muc` and below. */
+/**
+ * Message Archive Management (XEP-0313) for rooms: selects the part of the history that a query returns. May import
+ * {@code feature.muc} and the packages that it imports.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.archive;
 

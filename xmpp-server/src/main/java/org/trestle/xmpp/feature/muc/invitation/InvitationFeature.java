@@ -10,12 +10,15 @@ import org.trestle.xmpp.feature.muc.RoomExtension;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0249: between clients these are messages like others; what a room passes on has the same words beside its own. */
+/**
+ * Direct MUC Invitations (XEP-0249). Between clients they are ordinary messages. This feature adds the equivalent
+ * element to the mediated invitations that a room forwards.
+ */
 public final class InvitationFeature implements Feature, RoomExtension {
 
     private final MucFeature muc;
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public InvitationFeature(MucFeature muc) {
         this.muc = muc;
     }

@@ -1,4 +1,7 @@
-/** Direct MUC Invitations (XEP-0249): decides how an invitation reads for clients that know only these. Imports `feature.muc` and below. */
+/**
+ * Direct MUC Invitations (XEP-0249): makes mediated invitations readable for clients that support only direct ones. May
+ * import {@code feature.muc} and the packages that it imports.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.invitation;
 

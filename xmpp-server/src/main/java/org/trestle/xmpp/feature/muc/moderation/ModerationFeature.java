@@ -5,12 +5,15 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
 
-/** XEP-0425, also in the words of its version 0.2, which are all that some clients know. */
+/**
+ * Moderated Message Retraction (XEP-0425), including the protocol of version 0.2, which is the only one that some
+ * clients support.
+ */
 public final class ModerationFeature implements Feature {
 
     private final MucFeature muc;
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public ModerationFeature(MucFeature muc) {
         this.muc = muc;
     }

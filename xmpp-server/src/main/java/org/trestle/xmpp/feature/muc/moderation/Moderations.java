@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Takes the requests of moderators in either version, and tells of them in both. */
+/** Accepts moderation requests in either protocol version, and announces the retraction in both. */
 record Moderations(Timers timers) implements RoomExtension {
     private static final String MODERATE = "urn:xmpp:message-moderate:1";
     private static final String RETRACT = "urn:xmpp:message-retract:1";
@@ -38,13 +38,13 @@ record Moderations(Timers timers) implements RoomExtension {
         return List.of(MODERATE, OLD_MODERATE);
     }
 
-    /** Not every client looks whether it is the room that says so. */
+    /** Refuses forged moderation notices, because not every client verifies that they come from the room. */
     @Override
     public void screen(Message message) throws Refused {
         Refused.when(
                 MODERATION.isIn(message.content()),
                 Condition.FORBIDDEN,
-                "only the room says that a message was moderated");
+                "only the room may announce that a message was moderated");
     }
 
     @Override
@@ -59,28 +59,30 @@ record Moderations(Timers timers) implements RoomExtension {
         Element old = query.request().child("moderate", OLD_MODERATE);
         Element moderate = old == null ? query.request() : old;
         String target = Refused.without(
-                query.request().attribute("id"), Condition.BAD_REQUEST, "say which message, by its stanza-id");
+                query.request().attribute("id"),
+                Condition.BAD_REQUEST,
+                "the request must contain the stanza-id of the message");
         Refused.when(
                 moderate.child("retract", old == null ? RETRACT : OLD_RETRACT) == null,
                 Condition.FEATURE_NOT_IMPLEMENTED,
-                "moderators retract messages, and do nothing else to them");
+                "retraction is the only supported moderation action");
         Element given = moderate.child("reason", moderate.namespace());
         String reason = given == null ? "" : given.text();
         Refused.when(
                 reason.length() > REASON_CHARS,
                 Condition.NOT_ACCEPTABLE,
-                "a reason has at most " + REASON_CHARS + " characters");
+                "a reason may have at most " + REASON_CHARS + " characters");
         query.change(change -> {
             Occupant who = query.occupant();
             if (who == null || who.role() != Role.MODERATOR) {
-                throw new Refused(Condition.FORBIDDEN, "only moderators take back the messages of others");
+                throw new Refused(Condition.FORBIDDEN, "only moderators may retract the messages of other occupants");
             }
             Verdict verdict = new Verdict(query.room().withResource(who.nick()), query.occupantId(), reason);
             query.retract(change, verdict.on(target, timers.now().truncatedTo(ChronoUnit.MILLIS)));
         });
     }
 
-    /** Who has decided, and why. */
+    /** The moderator who retracts a message, and the reason. */
     private record Verdict(Jid by, Element occupantId, String reason) {
         Retraction on(String target, Instant at) {
             String id = UUID.randomUUID().toString();
@@ -96,12 +98,12 @@ record Moderations(Timers timers) implements RoomExtension {
             return new Retraction(target, id, at, notice, tombstone);
         }
 
-        /** The moderator stands within what was done. */
+        /** In the current version, the {@code moderated} element is a child of the action. */
         private Element within(Element.Builder done) {
             return explained(done.child(moderated(MODERATE).build()));
         }
 
-        /** In version 0.2 he stands around it. */
+        /** In version 0.2, the {@code moderated} element contains the action. */
         private Element around(Element.Builder done) {
             return explained(moderated(OLD_MODERATE).child(done.build()));
         }

@@ -1,4 +1,7 @@
-/** Moderated Message Retraction (XEP-0425): decides who takes back the messages of others. Imports `feature.muc` and below. */
+/**
+ * Moderated Message Retraction (XEP-0425): lets moderators retract the messages of other occupants. May import
+ * {@code feature.muc} and the packages that it imports.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.moderation;
 

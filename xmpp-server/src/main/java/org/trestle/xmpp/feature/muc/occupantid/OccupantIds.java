@@ -11,7 +11,7 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0421. */
+/** Computes anonymous occupant IDs (XEP-0421). */
 public final class OccupantIds {
     public static final String NAMESPACE = "urn:xmpp:occupant-id:0";
     public static final FeatureInfo INFO =
@@ -19,7 +19,10 @@ public final class OccupantIds {
 
     private OccupantIds() {}
 
-    /** The same for all sessions of an account in the room that has this salt, and tells nothing of it. */
+    /**
+     * Returns the occupant ID. It is the same for all sessions of an account in the room with this salt, and does not
+     * reveal the account.
+     */
     public static String of(String salt, Jid who) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");

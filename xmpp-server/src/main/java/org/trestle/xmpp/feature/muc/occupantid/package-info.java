@@ -1,4 +1,7 @@
-/** XEP-0421: ids by which occupants are known whatever their names. Rooms put them into every stanza, so this imports nothing of rooms. */
+/**
+ * Occupant IDs (XEP-0421), which identify occupants independently of their nicknames. Rooms add them to every stanza,
+ * so this package imports no other room package.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.occupantid;
 

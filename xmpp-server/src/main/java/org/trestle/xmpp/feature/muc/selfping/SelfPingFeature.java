@@ -8,12 +8,15 @@ import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.RoomExtension;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0410: who pings his own name is answered by the room, and not by one of his clients, which may be asleep. */
+/**
+ * MUC Self-Ping (XEP-0410). The room replies to an occupant's ping of its own occupant JID, instead of forwarding it to
+ * a client that may be suspended.
+ */
 public final class SelfPingFeature implements Feature, RoomExtension {
 
     private final MucFeature muc;
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public SelfPingFeature(MucFeature muc) {
         this.muc = muc;
     }

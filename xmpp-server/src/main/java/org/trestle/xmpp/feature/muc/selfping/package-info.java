@@ -1,4 +1,7 @@
-/** MUC Self-Ping (XEP-0410): decides that a client is still in a room. Imports `feature.muc` and below. */
+/**
+ * MUC Self-Ping (XEP-0410): confirms that a client is still in a room. May import {@code feature.muc} and the packages
+ * that it imports.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.selfping;
 

@@ -6,12 +6,15 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
 
-/** XEP-0486. Of XEP-0054 the vCards of rooms, not those of accounts; of XEP-0153 the hash, not a presence of the room. */
+/**
+ * MUC Avatars (XEP-0486). XEP-0054 is supported for rooms but not for accounts. Of XEP-0153, only the hash is
+ * supported; the room sends no presence.
+ */
 public final class VCardFeature implements Feature {
 
     private final MucFeature muc;
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public VCardFeature(MucFeature muc) {
         this.muc = muc;
     }

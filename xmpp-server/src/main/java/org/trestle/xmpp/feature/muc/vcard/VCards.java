@@ -23,7 +23,10 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** One row for each room that has a vCard: the hashes of its pictures, which are asked for more often, and then its XML. */
+/**
+ * Stores and serves the vCards of rooms. Each row contains the picture hashes first, because they are read more often,
+ * and then the XML.
+ */
 record VCards(Tables tables) implements RoomExtension {
     static final String TABLE = Rooms.BELONGINGS + "vcard";
 
@@ -82,7 +85,7 @@ record VCards(Tables tables) implements RoomExtension {
         Refused.when(
                 query.affiliation() != Affiliation.OWNER,
                 Condition.FORBIDDEN,
-                "only owners set the vCard of this room");
+                "only owners may set the vCard of this room");
         if (query.request().children().isEmpty()) {
             change.delete(TABLE, query.room().toString());
         } else {
@@ -97,7 +100,7 @@ record VCards(Tables tables) implements RoomExtension {
         Refused.when(
                 xml.length > MOST_BYTES,
                 Condition.NOT_ACCEPTABLE,
-                "the vCard of a room has at most " + MOST_BYTES + " bytes");
+                "the vCard of a room may have at most " + MOST_BYTES + " bytes");
         List<String> hashes = new ArrayList<>();
         for (Element each : card.children()) {
             Element picture = each.is("PHOTO", NAMESPACE) ? each.child("BINVAL", NAMESPACE) : null;
@@ -108,20 +111,20 @@ record VCards(Tables tables) implements RoomExtension {
         Refused.when(
                 hashes.size() > MOST_PICTURES,
                 Condition.NOT_ACCEPTABLE,
-                "the vCard of a room has at most " + MOST_PICTURES + " pictures");
+                "the vCard of a room may have at most " + MOST_PICTURES + " pictures");
         return FORMAT.write(out -> {
             out.writeUTF(String.join(" ", hashes));
             ByteFormat.bytes(out, xml);
         });
     }
 
-    /** XEP-0153: of the picture itself, however its text is broken into lines. */
+    /** Hashes the decoded picture, so that line breaks in the Base64 text do not matter (XEP-0153). */
     private static String hash(String base64) throws Refused {
         try {
             byte[] picture = Base64.getDecoder().decode(SPACE.matcher(base64).replaceAll(""));
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(picture));
         } catch (IllegalArgumentException unreadable) {
-            throw new Refused(Condition.BAD_REQUEST, "BINVAL is a picture in Base64");
+            throw new Refused(Condition.BAD_REQUEST, "BINVAL must be valid Base64");
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
         }

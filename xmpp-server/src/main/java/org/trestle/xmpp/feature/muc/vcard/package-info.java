@@ -1,4 +1,7 @@
-/** MUC Avatars (XEP-0486): decides what the vCard of a room is, and who sets it. Imports `feature.muc` and below. */
+/**
+ * MUC Avatars (XEP-0486): stores the vCard of a room and lets owners set it. May import {@code feature.muc} and the
+ * packages that it imports.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.muc.vcard;
 
