@@ -235,8 +235,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
     public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String name, int handled) {
         String id = Returning.identity(name);
         if (returning.isComing(id)) {
-            return returning.soon(
-                    () -> resume(stream, account, name, handled)); // with a connection that is lost by now
+            // An earlier attempt is still in progress. The timer runs on another thread, and streams are confined to
+            // their loops.
+            return returning.soon(() -> CompletableFuture.completedFuture(stream)
+                    .thenComposeAsync(same -> resume(stream, account, name, handled), stream.loop()));
         }
         ClientSession local = endpoints.get(id) instanceof ClientSession session
                         && isOf(session.address().bareJid(), account)

@@ -451,6 +451,9 @@ final class Peer {
 
         @Override
         public CompletionStage<Void> moveTo(EventLoop target) {
+            if (loop.equals(target)) {
+                return CompletableFuture.completedFuture(null);
+            }
             CompletableFuture<Void> moved = new CompletableFuture<>();
             loop.execute(() -> {
                 loop = target;

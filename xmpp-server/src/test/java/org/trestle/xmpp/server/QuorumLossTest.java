@@ -1,11 +1,13 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.RoomPeople.ROOM;
 
+import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -329,7 +331,7 @@ final class QuorumLossTest extends ThreeHeirs {
 
     private ResumeResult asTimePasses(FutureTask<ResumeResult> result) throws Exception {
         await(() -> {
-            cluster.timers.advance(Duration.ofMillis(50));
+            cluster.timers.advance(Duration.ofMillis(200));
             return result.isDone();
         });
         return result.get();
@@ -395,5 +397,55 @@ final class QuorumLossTest extends ThreeHeirs {
 
         cluster.declareLost(cluster.node(0));
         resumed(alice, 2, id, 0, 0);
+    }
+
+    /** A client that gives up on a slow resumption and retries must not be resumed concurrently with the first attempt. */
+    @Test
+    void aSecondAttemptToResumeRunsOnTheEventLoopOfTheSession() throws Exception {
+        String id = resumable();
+        loses(0);
+        cluster.settle();
+        TestCluster.Node next = cluster.node(2);
+        EventLoop loop = cluster.loop();
+        cluster.log().stall(next.id);
+        Peer abandoned = new Peer(loop, BareJid.of(ALICE));
+        FutureTask<ResumeResult> first = new FutureTask<>(() -> alice.resume(next, abandoned, id, 0));
+        FutureTask<ResumeResult> second =
+                new FutureTask<>(() -> alice.resume(next, new Peer(loop, BareJid.of(ALICE)), id, 0));
+        for (FutureTask<ResumeResult> attempt : List.of(first, second)) {
+            Thread client = new Thread(attempt);
+            client.start();
+            await(() -> client.getState() == Thread.State.TIMED_WAITING);
+            cluster.settle();
+        }
+        cluster.log().release(next.id);
+        assertInstanceOf(ResumeResult.Resumed.class, first.get());
+
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        loop.execute(busy::join);
+        cluster.timers.advance(Duration.ofMillis(50));
+        boolean replacedWhileLoopWasBusy = abandoned.isEnded();
+        busy.complete(null);
+
+        assertFalse(replacedWhileLoopWasBusy);
+        assertInstanceOf(ResumeResult.Resumed.class, second.get());
+    }
+
+    @Test
+    void aQueuedPresenceOfAnEndedSessionDoesNotDisplaceTheNextSession() throws Exception {
+        meet();
+        cluster.log().stall(cluster.node(0).id);
+        alice.send(status("1")).send(status("2"));
+        await(() -> cluster.log().held(cluster.node(0).id) > 0);
+        Peer next = cluster.node(2).client("alice", "a");
+        RoomPeople.enter(next, "alice");
+        next.send(said("end"));
+        transcript(next);
+
+        cluster.log().release(cluster.node(0).id);
+        cluster.settleAll();
+
+        bob.send(said("still here"));
+        next.expectMessage("still here");
     }
 }

@@ -158,13 +158,26 @@ final class RoomRequests {
 
     private void available(Presence presence, FullJid as, Endpoint sender) {
         LiveRoom live = book.at(as.bareJid());
-        RoomWork.Decision decision =
-                () -> entry.available(book.at(as.bareJid()), presence, sender.id(), as.resource(), now());
+        boolean isUpdate = live.with(sender.id()) != null;
+        RoomWork.Decision decision = () -> isStale(book.at(as.bareJid()), presence, sender, isUpdate)
+                ? null
+                : entry.available(book.at(as.bareJid()), presence, sender.id(), as.resource(), now());
         if (live.with(sender.id()) == null || presence.child("x", Muc.NAMESPACE) != null) {
             work.join(presence, sender, as.bareJid(), joins, decision);
         } else {
             work.change(presence, sender, decision, () -> {});
         }
+    }
+
+    /**
+     * Whether a presence has waited until after the end of its session, and would now bring that session back into the room or
+     * displace the next session with the same full JID.
+     */
+    private static boolean isStale(LiveRoom live, Presence presence, Endpoint sender, boolean isUpdate) {
+        return sender.isClosed()
+                && live.with(sender.id()) == null
+                && (isUpdate
+                        || live.occupants().stream().anyMatch(each -> each.jid().equals(presence.from())));
     }
 
     private void leave(Stanza stanza, Jid to, Endpoint sender, byte[] content, List<Integer> codes) {
