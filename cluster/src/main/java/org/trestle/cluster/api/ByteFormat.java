@@ -11,10 +11,10 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
 /**
- * How the values of rows, and small messages between nodes, are written: an octet with the version of the format, then
- * fields in order.
+ * The encoding of row values and small inter-node messages: one byte with the format version, followed by the fields.
  *
- * @param version from 1; a later version reads what an earlier one wrote, and an earlier one refuses what a later one wrote
+ * @param version starts at 1; a later version reads what an earlier one wrote, and an earlier version rejects a later
+ *     format
  */
 public record ByteFormat(int version) {
 
@@ -38,7 +38,7 @@ public record ByteFormat(int version) {
         return bytes.toByteArray();
     }
 
-    /** The same bytes, as they come. */
+    /** Like {@link #write(Writer)}, but streams the bytes. */
     public void write(OutputStream to, Writer fields) throws IOException {
         DataOutputStream out = new DataOutputStream(to);
         out.writeByte(version);
@@ -46,20 +46,20 @@ public record ByteFormat(int version) {
         out.flush();
     }
 
-    /** Throws {@link UnreadableException}, and no other, when the bytes are damaged or of a newer version. */
+    /** Decodes the bytes. Throws only {@link UnreadableException}, if they are corrupt or have a newer version. */
     public <T> T read(byte[] bytes, Reader<T> fields) {
         try {
             return fields.read(open(new ByteArrayInputStream(bytes)));
         } catch (UnreadableException known) {
             throw known;
         } catch (EOFException cut) {
-            throw UnreadableException.damaged("it ends too early", cut);
+            throw UnreadableException.damaged("it is truncated", cut);
         } catch (IOException | RuntimeException damaged) {
             throw UnreadableException.damaged(String.valueOf(damaged.getMessage()), damaged);
         }
     }
 
-    /** The fields behind the version. */
+    /** Checks the version and returns a stream positioned at the first field. */
     public DataInputStream open(InputStream from) throws IOException {
         DataInputStream in = new DataInputStream(from);
         int written = in.readUnsignedByte();
@@ -67,12 +67,12 @@ public record ByteFormat(int version) {
             throw UnreadableException.newer();
         }
         if (written < version) {
-            throw UnreadableException.damaged("its format is " + written + " and not " + version, null);
+            throw UnreadableException.damaged("its format version is " + written + " instead of " + version, null);
         }
         return in;
     }
 
-    /** A field of any octets: their number in four octets, then they. */
+    /** Writes a byte array, prefixed with its length in four bytes. */
     public static void bytes(DataOutputStream out, byte[] value) throws IOException {
         out.writeInt(value.length);
         out.write(value);
@@ -81,9 +81,9 @@ public record ByteFormat(int version) {
     public static byte[] bytes(DataInputStream in) throws IOException {
         int length = in.readInt();
         if (length < 0) {
-            throw new IOException("a field of " + length + " octets");
+            throw new IOException("invalid field length " + length);
         }
-        byte[] value = in.readNBytes(length); // takes no more memory than there are octets
+        byte[] value = in.readNBytes(length); // allocates no more than the available input
         if (value.length < length) {
             throw new EOFException();
         }

@@ -3,20 +3,20 @@ package org.trestle.cluster.api;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes to replicated tables that happen together or not at all, in one log entry. Immutable once built. */
+/** Writes to replicated tables that are applied atomically in one log entry. Immutable. */
 public record Change(List<Op> ops) {
 
-    /** {@link Op#expected()}: write whatever is there. */
+    /** Value of {@link Op#expected()} for an unconditional write. */
     public static final long ANY = -1;
 
-    /** {@link Op#expected()}: write only when there is no row of this key. */
+    /** Value of {@link Op#expected()} that writes only if no row has this key. */
     public static final long ABSENT = 0;
 
     /**
      * One write.
      *
-     * @param value the new value, or empty array with {@code delete}
-     * @param delete whether the row goes away
+     * @param value the new value, or an empty array with {@code delete}
+     * @param delete whether the row is deleted
      * @param expected {@link #ANY}, {@link #ABSENT}, or the version that the row must have
      */
     public record Op(String table, String key, byte[] value, boolean delete, long expected) {}

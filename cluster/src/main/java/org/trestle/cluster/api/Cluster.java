@@ -4,12 +4,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A running member: the parts that the rest of the node uses. Any thread. */
+/** The services that a running cluster member offers to the rest of the node. Thread-safe. */
 public interface Cluster {
-    /** From this {@link #level} on all members say what they have given to components. */
+    /** From this {@link #level} on, all members report which stanzas they have delivered to components. */
     int RECEIPTS = 3;
 
-    /** From this one on an heir says that it is willing, outlasts its own epochs, and can be asked for a session more than once. */
+    /**
+     * From this feature level on, a standby announces its availability, keeps sessions across its own epochs, and can
+     * be asked for a session more than once.
+     */
     int LASTING_HEIRS = 4;
 
     /** From this feature level on, all members apply the same quotas to the replicated state and can hand sessions over. */
@@ -27,46 +30,48 @@ public interface Cluster {
 
     ClusterStatus status();
 
-    /** Tells {@code witness} how it is now, before this returns, and what happens to the cluster from then on. */
+    /** Reports the current state to {@code witness} before returning, and every cluster event afterwards. */
     default Subscription observe(Witness witness) {
         return () -> {};
     }
 
-    /** Who goes on with the sessions of this node when it is lost. */
+    /** Returns the assignment of the standby that takes over this node's sessions if the node is lost. */
     default Heirs heirs() {
         return Heirs.NONE;
     }
 
-    /** What all members understand, whatever their releases: greater with each release that brings something new. */
+    /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */
     default int level() {
         return 1;
     }
 
-    /** The fingerprint of the replicated state here, to compare nodes with; costs a pass over all of it. */
+    /** Returns a fingerprint of the local replicated state for comparison with other nodes. Scans the whole state. */
     StateFingerprint fingerprint();
 
-    /** False from the moment the node fenced itself until it has a quorum again. One volatile read. */
+    /** Returns false from the moment the node fences itself until it regains quorum. Costs one volatile read. */
     boolean serving();
 
     /**
-     * Whether this node may act for its sessions at this moment, by its clock: also false when the process has stood still for longer
-     * than its lease, and has not fenced itself yet. Others may have taken over by then.
+     * Returns whether the lease is valid right now according to the clock. Unlike {@link #serving}, this is also false
+     * if the process was paused for longer than its lease and has not fenced itself yet. Other nodes may have taken
+     * over by then.
      */
     default boolean mayAct() {
         return serving();
     }
 
     /**
-     * Hands leadership over, and leaves it to the others while {@code on}: for a node that is about to be stopped. Completes when
-     * another one has been asked to lead.
+     * Transfers leadership and avoids becoming leader while {@code on} is true, for a node that is about to stop.
+     * Completes when another node has been asked to start an election.
      */
     default CompletionStage<Void> standAside(boolean on) {
         return CompletableFuture.completedFuture(null);
     }
 
     /**
-     * Told {@code false} when the node lost its quorum for the lease time or leaves, {@code true} when it serves (again);
-     * called at once with the present value, then in order, never on an event loop's critical path: must not block.
+     * Registers a listener that receives {@code false} when the node has had no quorum for the lease time or leaves,
+     * and {@code true} when it serves. It is called immediately with the current value and then in order, never on an
+     * event loop's critical path. It must not block.
      */
     Subscription onServing(Consumer<Boolean> listener);
 }

@@ -6,17 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows of the cluster, with the age of that knowledge; true also on a node that has lost the cluster.
+ * This node's view of the cluster, including the age of that information. Also available on a node without quorum.
  *
  * @param clustered false for a stand-alone node, which is a cluster of one
  * @param term the Raft term
- * @param leader null while none is known
- * @param sinceLeaderChange how long ago this node saw the leader change, null when it never saw one
- * @param commitIndex the last log index known as committed
- * @param peers every member exactly once, this node among them, ordered by address
- * @param notice what the operator must know and do about this node's membership (it was removed, it is in the middle of
- *     joining), or null
- * @param state how much memory the replicated state takes; null on a node that has none at the moment
+ * @param leader null while no leader is known
+ * @param sinceLeaderChange time since this node saw the leader change, or null if it never did
+ * @param commitIndex the highest log index known to be committed
+ * @param peers every member exactly once, including this node, ordered by address
+ * @param notice a message to the operator about this node's membership (it was removed, or is still joining), or null
+ * @param state the memory usage of the replicated state, or null if the node currently has no state
  */
 public record ClusterStatus(
         NodeId self,
@@ -32,12 +31,12 @@ public record ClusterStatus(
         @Nullable StateUse state) {
 
     /**
-     * A member.
+     * A cluster member.
      *
-     * @param client where its clients connect, as the old product prints peers
+     * @param client the address to which its clients connect; the older product lists peers by it
      * @param voting false while it is joining
-     * @param up whether this node heard it within the lease
-     * @param lastHeard how long ago this node heard it; zero for itself, null when never
+     * @param up whether this node has heard from it within the lease
+     * @param lastHeard time since the last contact; zero for this node, null if there was none
      */
     public record Peer(
             NodeId id,
@@ -52,7 +51,7 @@ public record ClusterStatus(
         peers = List.copyOf(peers);
     }
 
-    /** A status with nothing to say about membership. */
+    /** Creates a status without a membership notice. */
     public ClusterStatus(
             NodeId self,
             boolean clustered,
@@ -66,7 +65,7 @@ public record ClusterStatus(
         this(self, clustered, role, term, leader, sinceLeaderChange, lastLeaderChange, commitIndex, peers, null, null);
     }
 
-    /** A status without a state. */
+    /** Creates a status without memory usage. */
     public ClusterStatus(
             NodeId self,
             boolean clustered,
@@ -100,7 +99,7 @@ public record ClusterStatus(
         return peers.stream().filter(Peer::voting).count();
     }
 
-    /** How many more voters may fail before no quorum is left; negative when it is lost already. */
+    /** Returns how many more voters may fail without losing quorum. Negative if quorum is already lost. */
     public long mayLose() {
         return votersUp() - (voters() / 2 + 1);
     }

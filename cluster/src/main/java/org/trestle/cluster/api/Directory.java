@@ -7,26 +7,23 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session directory: which node has which full Jid, and which nodes have which component. One bind is one committed
- * entry, so two nodes never both own a full Jid; a node that the cluster declares lost loses all its entries in one entry.
- * Reads are local and lock-free; all methods may be called from any thread.
+ * The session directory, which maps full JIDs and components to nodes. Each bind is one committed log entry, so two
+ * nodes never own the same full JID. When a node is declared lost, a single log entry removes all its bindings. Reads
+ * are local and lock-free. Thread-safe.
  */
 public interface Directory {
 
-    /** Why an entry went away. */
+    /** The reason why an entry was removed. */
     enum Cause {
         /** Its owner closed it. */
         CLOSED,
-        /** A later bind of the same full Jid took its place. */
+        /** A later bind of the same full JID replaced it. */
         REPLACED,
-        /** The cluster declared its node lost, or the node started anew. */
+        /** Its node was declared lost or started a new epoch. */
         NODE_LOST
     }
 
-    /**
-     * Ordered change events, in log order, called on the thread that applies the log after the view has changed: must not
-     * block.
-     */
+    /** Receives changes in log order on the apply thread, after the view has been updated. Must not block. */
     interface Listener {
         default void bound(Binding binding) {}
 
@@ -35,33 +32,36 @@ public interface Directory {
 
         default void unbound(Binding binding, Cause cause) {}
 
-        /** The session's node was lost, and its heir keeps it for its client. */
+        /** The session's node was lost, and the standby holds the session for resumption. */
         default void waits(Binding before, Binding after) {}
 
-        /** The session goes on with another node. */
+        /** The session has moved to another node. */
         default void moved(Binding before, Binding after) {}
 
         default void attached(Attachment attachment) {}
 
         default void detached(Attachment attachment, Cause cause) {}
 
-        /** All entries of this node went in one step; the single {@code unbound} and {@code detached} calls follow it. */
+        /**
+         * All entries of the node were removed at once. The individual {@code unbound} and {@code detached} calls
+         * follow.
+         */
         default void nodeLost(NodeId node) {}
     }
 
     /**
-     * Claims a full Jid for this node, ending an older session of the same full Jid wherever it is. Completes when the
-     * entry is applied here, at the former owner, and at every other node that can be reached, so that a stanza sent to
-     * the Jid afterwards, from anywhere, arrives at this session. Empty attributes mean not yet available. Fails with
+     * Binds a full JID to this node and ends any older session with that JID on any node. Completes when this node, the
+     * previous owner and every other reachable node have applied the entry, so that any stanza sent to the JID
+     * afterwards reaches this session. Empty attributes mean that the session is not available yet. Fails with
      * {@link ClusterUnavailableException}.
      */
     CompletionStage<Binding> bind(String account, String resource, String session, byte[] attributes);
 
     /**
-     * Claims a full Jid like {@link #bind}, but takes nobody's place; empty when another session has it. Of two such claims
-     * at the same moment, on whatever nodes, one gets it.
+     * Like {@link #bind}, but does not replace another session; the result is empty if the JID is in use. Of two
+     * concurrent calls on any nodes, exactly one succeeds.
      *
-     * @param instead a session that is replaced all the same, or null
+     * @param instead the one session that may be replaced, or null
      */
     CompletionStage<Optional<Binding>> bindFree(
             String account, String resource, String session, byte[] attributes, @Nullable String instead);
@@ -74,10 +74,10 @@ public interface Directory {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
-    /** Replaces the attributes of a session of this node; does nothing when {@code session} no longer owns the Jid. */
+    /** Replaces the attributes of a local session. Does nothing if {@code session} no longer owns the JID. */
     CompletionStage<Void> update(String account, String resource, String session, byte[] attributes);
 
-    /** Gives a full Jid back; does nothing when {@code session} no longer owns it. */
+    /** Releases a full JID. Does nothing if {@code session} no longer owns it. */
     CompletionStage<Void> unbind(String account, String resource, String session);
 
     /** Adds a connection of a component, which becomes the active one; completes as {@link #bind} does. */
@@ -88,10 +88,10 @@ public interface Directory {
     @Nullable
     Binding binding(String account, String resource);
 
-    /** All bindings of an account, oldest first; empty when none. */
+    /** Returns all bindings of an account, oldest first. */
     List<Binding> bindings(String account);
 
-    /** The sessions that wait with this node for their clients; costs a pass over all. */
+    /** Returns the sessions that await resumption on this node. Scans the whole directory. */
     default List<Binding> waiting() {
         return List.of();
     }
@@ -103,7 +103,7 @@ public interface Directory {
     /** All connections of a component, newest (active) first. */
     List<Attachment> attachments(String domain);
 
-    /** The log index that this view has reached: a binding with a greater {@link Binding#index} came later. */
+    /** Returns the log index that this view has applied. A binding with a higher {@link Binding#index} is newer. */
     long position();
 
     /** Number of bindings in the whole cluster. */

@@ -5,12 +5,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader that a node saw come.
+ * A leader change that a node observed.
  *
- * @param at when the node saw it
- * @param before who had led; null when the node knew of nobody
- * @param gap for how long nobody had led; null when the node knew of nobody before
- * @param parting why the one before leads no longer, as far as it is this node; else null
+ * @param at when the node observed it
+ * @param before the previous leader, or null if none was known
+ * @param gap how long there was no leader, or null if no previous leader was known
+ * @param parting why the previous leader stepped down if it was this node, otherwise null
  */
 public record Election(
         Instant at,
@@ -20,10 +20,10 @@ public record Election(
         @Nullable Duration gap,
         @Nullable Parting parting) {
 
-    /** Why a leader that goes on leads no longer. Only it knows. */
+    /** The reason why a running leader stepped down. Only that leader knows it. */
     public enum Parting {
         HANDED_OVER,
-        /** Its process had stood still, as on a machine that is frozen or much too busy. */
+        /** Its process was paused, for example on a frozen or overloaded host. */
         STOOD_STILL
     }
 }

@@ -1,19 +1,22 @@
 package org.trestle.cluster.api;
 
-/** Why a node serves no longer. What is known for certain comes before what only looks so: of two opinions the first counts. */
+/**
+ * The reason why a node stopped serving. Certain causes are declared before inferred ones; if two reports differ, the
+ * earlier constant wins.
+ */
 public enum Ending {
     /** Its disk was full, so it stopped. */
     DISK_FULL,
-    /** It was told to stop, and took leave. */
+    /** It was shut down gracefully. */
     STOPPED,
-    /** It is no member any more. */
+    /** It is no longer a member. */
     REMOVED,
-    /** It noticed itself that its process had stood still, as it does on a machine that is frozen or much too busy. */
+    /** It detected that its process had been paused, for example on a frozen or overloaded host. */
     STOOD_STILL,
-    /** It ran on and heard no majority. */
+    /** It kept running but could not reach a majority. */
     CUT_OFF,
-    /** Its process ended without a word. */
+    /** Its process ended without a graceful shutdown. */
     KILLED,
-    /** It was not heard any more; it cannot be seen from outside why. */
+    /** It stopped responding for a reason that other nodes cannot determine. */
     SILENT
 }

@@ -5,26 +5,28 @@ import java.net.UnknownHostException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
-/** What a stage failed with. */
+/** Extracts the cause and the message from the failure of a future. */
 public final class Failures {
     private Failures() {}
 
-    /** What really went wrong, without what futures wrap it in. */
+    /** Returns the failure without the wrapper exceptions that futures add. */
     public static Throwable cause(Throwable failure) {
         Throwable inner = failure.getCause();
         boolean wrapping = failure instanceof CompletionException || failure instanceof ExecutionException;
         return wrapping && inner != null ? cause(inner) : failure;
     }
 
-    /** What really went wrong, as it says itself. */
+    /** Returns a readable message for the underlying failure. */
     public static String words(Throwable failure) {
         Throwable cause = cause(failure);
         String message = cause.getMessage();
-        if (cause instanceof UnknownHostException) { // the second time Java has nothing but the name to say
-            return "no address is known for " + String.valueOf(message).split(": ", 2)[0];
+        if (cause
+                instanceof
+                UnknownHostException) { // For a cached lookup failure, the exception message is only the host name.
+            return "cannot resolve host " + String.valueOf(message).split(": ", 2)[0];
         }
         if (cause instanceof PortUnreachableException) {
-            return "nobody listens there";
+            return "port unreachable";
         }
         return message == null ? cause.getClass().getSimpleName() : message;
     }

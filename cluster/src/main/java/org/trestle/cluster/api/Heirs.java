@@ -6,15 +6,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which node goes on with the sessions of this one when it is lost: its heir, to which this node tells all that it takes. Once it
- * has been told everything it {@linkplain #inherits inherits}; without an heir sessions end with their node. Any thread.
+ * Assigns the standby node that takes over this node's sessions if it is lost. This node replicates its sessions to the
+ * standby and {@linkplain #inherits confirms} it once the initial replication is complete. Without a standby, sessions
+ * end with their node. Thread-safe.
  */
 public interface Heirs {
 
-    /** A node in one of its epochs: one that has started anew has to be told everything again. */
+    /** A standby in one of its epochs. After it starts a new epoch, everything must be replicated again. */
     record Heir(NodeId node, long epoch) {}
 
-    /** Nobody ever inherits. */
+    /** Never assigns a standby. */
     Heirs NONE = new Heirs() {
         @Override
         public Subscription follow(Consumer<@Nullable Heir> listener) {
@@ -34,15 +35,18 @@ public interface Heirs {
     };
 
     /**
-     * Tells {@code listener} who is to be the heir, or null when nobody can be: at once, and whenever it changes, in order, on the
-     * thread that applies the log: must not block.
+     * Passes the designated standby to {@code listener}, or null if there is no candidate: immediately, and then for
+     * every change, in order, on the apply thread. The listener must not block.
      */
     Subscription follow(Consumer<@Nullable Heir> listener);
 
-    /** The heir knows everything. Completes when the cluster knows that. */
+    /** Records that the standby has a complete replica. Completes when that is committed. */
     CompletionStage<Void> inherits(Heir heir);
 
-    /** Whether this node keeps what others tell it, in its present epoch: one that has not said so is nobody's heir. */
+    /**
+     * Announces whether this node accepts replicas in its current epoch. A node is not chosen as a standby until it has
+     * announced that.
+     */
     CompletionStage<Void> willing(boolean now);
 
     /**

@@ -9,16 +9,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The operator's commands on the cluster's membership. Each is idempotent and goes on where it stopped when it is
- * called again after a crash at any step. Failures are {@link MembershipException}, whose message says what to do next.
- * {@code progress} is told each step in words as it begins.
+ * The operator's commands for cluster membership. Each is idempotent and, when repeated after a crash at any step,
+ * continues where it stopped. Failures are {@link MembershipException}s whose message says what to do next.
+ * {@code progress} receives a description of each step as it begins.
  */
 public interface Membership {
 
     /**
-     * An invitation in one string.
+     * An invitation to join.
      *
-     * @param token what the operator copies: the id and secret of the invitation and the fingerprint of the cluster's CA
+     * @param token the string that the operator copies: the invitation's ID and secret, and the fingerprint of the
+     *     cluster's CA
      */
     record Invitation(String token, Instant expires) {
         @Override
@@ -27,48 +28,49 @@ public interface Membership {
         }
     }
 
-    /** A node that was removed, as the members remember it: the latest ones only. */
+    /** A removed node. Members remember only the most recent ones. */
     record Former(NodeId id, String name, Instant removed) {}
 
-    /** Turns a stand-alone node into the first member of a cluster; done already: completes. */
+    /** Turns a stand-alone node into the first member of a cluster. Succeeds if that has already been done. */
     CompletionStage<Void> initialize(Consumer<String> progress);
 
-    /** A token with which one node may join while it is valid; kept in the replicated state as a hash. */
+    /** Creates a token with which one node may join until it expires. The replicated state stores only its hash. */
     CompletionStage<Invitation> invite(Duration validity);
 
     /**
-     * Joins the cluster of which {@code member} is any member; completes only when this node votes. An empty token uses the
+     * Joins the cluster to which {@code member} belongs. Completes when this node is a voter. An empty token uses the
      * identity that {@link #trust} installed.
      *
-     * @param dropData whether rows that only this node has may be lost; without it they are a reason to refuse
+     * @param dropData whether rows that only this node has may be discarded; otherwise they make the join fail
      */
     CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress);
 
     /**
-     * For new nodes that are to be one cluster, each told of all of them, with the same {@link #trust}: joins the one that is in a
-     * cluster; when each has said that it is new, the first of them begins one. Until then this fails, and may be repeated. A node
-     * that is in a cluster has nothing to do.
+     * Forms a cluster from new nodes that all have the same node list and the same {@link #trust}. If one of them is
+     * already in a cluster, this node joins it. If all report that they are new, the first one initializes a cluster.
+     * Until then the call fails and may be retried. Does nothing on a node that is already in a cluster.
      */
     CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress);
 
     /**
-     * This node leaves: the others forget it, it keeps a copy of the tables, and runs stand-alone afterwards. Without a
-     * quorum only by force, and then with all that is on its disk, also what the others had not confirmed to it.
+     * Leaves the cluster. The other members forget this node, which keeps a copy of the tables and continues
+     * stand-alone. Without quorum this requires {@code force}, and the node then applies its whole log, including
+     * entries not known to be committed.
      *
-     * @param silence makes this node serve nobody; called once nothing is against leaving, when others stay behind: whoever
-     *     still came here afterwards would find an island
+     * @param silence makes this node refuse connections; called after all checks have passed if other members remain,
+     *     because clients of this node would be isolated from them
      */
     CompletionStage<Void> leave(boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress);
 
-    /** The same for a node that serves nobody anyway. */
+    /** Leaves the cluster, for a node that already refuses connections. */
     default CompletionStage<Void> leave(boolean force, Consumer<String> progress) {
         return leave(force, () -> CompletableFuture.completedFuture(null), progress);
     }
 
-    /** Removes another member, which must be down unless forced; one that was removed already is nothing to refuse. */
+    /** Removes another member, which must be down unless {@code force} is set. Succeeds if it was already removed. */
     CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress);
 
-    /** The nodes that were removed and are still remembered, the latest first. */
+    /** Returns the removed nodes that are still remembered, most recent first. */
     List<Former> former();
 
     /** Installs a bundle of certificates (PEM) whose holders may join without a token, and be joined. */

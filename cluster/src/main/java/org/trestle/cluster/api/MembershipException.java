@@ -1,6 +1,6 @@
 package org.trestle.cluster.api;
 
-/** A membership command that could not be done; the message says what happened, why, and what to type next. */
+/** A membership command failed. The message says what happened, why, and which command to run next. */
 public final class MembershipException extends Exception {
     private static final long serialVersionUID = 1L;
 

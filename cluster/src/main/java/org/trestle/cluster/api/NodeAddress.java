@@ -1,7 +1,7 @@
 package org.trestle.cluster.api;
 
 /**
- * Where a port of a node can be reached: an attribute of the node, not its identity.
+ * The address of one of a node's ports. It is an attribute of the node, not its identity.
  *
  * @param host an IPv4 or IPv6 address (without brackets) or a host name
  * @param port 1 to 65535

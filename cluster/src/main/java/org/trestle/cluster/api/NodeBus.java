@@ -9,42 +9,47 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * Sends frames straight from node to node, in order for all that one event loop sends to one node. A frame that was taken
- * is received there once, or given back: when that node is declared lost before it has acknowledged it, or when this node
- * was fenced meanwhile, as soon as it serves again. What was received and not acknowledged before the end is given back too.
+ * Sends frames directly between nodes, preserving the order of all frames from one event loop to one node. An accepted
+ * frame is either received once or returned to the sender. It is returned if the destination is declared lost before
+ * acknowledging it, even if it had arrived, or if this node was fenced in the meantime, as soon as it serves again.
  */
 public interface NodeBus {
 
-    /** What became of a frame that was offered. */
+    /** The result of sending a frame. */
     enum Verdict {
-        /** On its way. */
+        /** The frame is in flight. */
         SENT,
-        /** On its way, and the link is congested: stop reading the source until {@link #onWritable} runs. */
+        /**
+         * The frame is in flight, but the link is congested. Stop reading from the source until {@link #onWritable}
+         * runs.
+         */
         CONGESTED,
-        /** There is no link to that node, or too much is under way to it: the frame is gone, tell the sender. */
+        /**
+         * The frame was dropped because there is no link to the node or too much data is in flight. Notify the sender.
+         */
         UNREACHABLE
     }
 
     /**
-     * A frame that came back.
+     * A frame that was returned to its sender.
      *
-     * @param node whom it was for
-     * @param frame not to be kept
+     * @param node the destination
+     * @param frame must not be retained
      * @param at when it was sent
      * @param position the log index that this node had applied when it was sent
-     * @param had whether that node had it, a moment before it was lost: perhaps too short a moment to pass it on
+     * @param had whether the destination acknowledged it shortly before it was lost, possibly too late to deliver it
      */
     record Returned(NodeId node, ByteBuf frame, Instant at, long position, boolean had) {
 
-        /** One that the node may not have had. */
+        /** Creates a returned frame that the destination did not acknowledge. */
         public Returned(NodeId node, ByteBuf frame, Instant at, long position) {
             this(node, frame, at, position, false);
         }
     }
 
     /**
-     * Sends {@code frame} (whose reference is taken) to {@code node}. Called from an event loop; what one loop sends
-     * arrives there on one loop.
+     * Sends {@code frame} to {@code node} and takes ownership of its reference. Must be called on an event loop. All
+     * frames from one loop arrive on the same loop of the destination.
      */
     Verdict send(NodeId node, ByteBuf frame);
 
@@ -56,66 +61,71 @@ public interface NodeBus {
         return true;
     }
 
-    /** Like {@link #send}, but a frame that cannot go now waits until it can, or is given back. */
+    /** Like {@link #send}, but a frame that cannot be sent now is queued until it is sent or returned. */
     Verdict sendOrKeep(NodeId node, ByteBuf frame);
 
     /**
-     * Like {@link #sendOrKeep}, brought out and acknowledged at once: then {@code had} runs on the calling event loop. It never does for a
-     * frame that is refused or given back.
+     * Like {@link #sendOrKeep}, but flushes and requests an immediate acknowledgement, after which {@code had} runs on
+     * the calling event loop. It does not run for a frame that is refused or returned.
      */
     Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had);
 
     /**
-     * Keeps a frame (whose reference is taken) with which nothing can be done before this node serves: it is given back then, also
-     * when the node is stopped and started in between. False when too much is kept already.
+     * Holds a frame that cannot be processed until this node serves, and takes ownership of its reference. The frame is
+     * returned then, even after a restart. Returns false if the buffer is full.
      */
     boolean keep(ByteBuf frame);
 
     /**
-     * Runs {@code task} on the calling thread's event loop once other nodes have had all that it has sent until now; at once when
-     * they have. What comes back counts when it has been sent again.
+     * Runs {@code task} on the calling event loop as soon as other nodes have acknowledged everything that this loop
+     * has sent so far. A returned frame counts once it has been sent again.
      */
     default void onHad(Runnable task) {
         task.run();
     }
 
     /**
-     * Gives back now, on the calling event loop, what that loop had sent to nodes that are lost, so that nothing that it sends next
-     * overtakes it. Without this it happens a moment later.
+     * Immediately returns the frames that the calling event loop sent to lost nodes, so that its next frames cannot
+     * overtake them. Otherwise they are returned shortly afterwards.
      */
     default void giveBackNow() {}
 
-    /** Whether a node was lost a moment ago, and some event loop has not been given back yet what it had sent there. */
+    /** Returns whether a node was just lost and some event loop has not yet received its returned frames. */
     default boolean owes() {
         return false;
     }
 
-    /** Brings out now what the calling event loop has sent to {@code node}, rather than at the end of its turn. */
+    /** Flushes the calling event loop's frames to {@code node} now instead of at the end of the loop iteration. */
     default void flush(NodeId node) {}
 
-    /** The event loop that brings out what the calling thread sends: itself, when it is one. */
+    /**
+     * Returns the event loop that writes the calling thread's frames. For an event loop thread, that is its own loop.
+     */
     EventExecutor loop();
 
-    /** Runs {@code task} once on the calling thread's event loop when {@code node} takes frames again, or is gone. */
+    /** Runs {@code task} once on the calling event loop when {@code node} accepts frames again or is gone. */
     void onWritable(NodeId node, Runnable task);
 
-    /** The one receiver of frames: called on an event loop with the sender and the frame, which it must not keep. */
+    /**
+     * Sets the only receiver of frames. It is called on an event loop with the sender and the frame, which it must not
+     * retain.
+     */
     void receive(BiConsumer<NodeId, ByteBuf> receiver);
 
     /**
-     * The one receiver of what a node had said in its last moment, and what is read when that node was declared lost already: senders
-     * have been given it back.
+     * Sets the only receiver of late frames, which are read after their sender was declared lost. Frames that were sent
+     * to that node have already been returned by then.
      */
     default void receiveLast(BiConsumer<NodeId, ByteBuf> receiver) {}
 
-    /** Runs {@code task} when nothing more can come from a node that was lost, or after a second. */
+    /** Runs {@code task} when no more frames can arrive from a lost node, or after one second. */
     default void whenSilent(NodeId node, Runnable task) {
         task.run();
     }
 
     /**
-     * The one who gets what comes back, in the order in which it was sent: called on the event loop that had sent it. While there is
-     * none, it is kept.
+     * Sets the handler of returned frames. It is called in send order on the event loop that sent them. Frames are held
+     * while there is no handler.
      */
     void giveBack(@Nullable Consumer<Returned> taker);
 }

@@ -4,8 +4,8 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
- * A node's identity: random, made together with its log and kept beside it. It is not an address, and it never outlives
- * its log: a node that left, or lost its disk, gets a new one.
+ * A node's identity, generated randomly with its log and stored beside it. It is not an address and never outlives the
+ * log: a node that leaves or loses its disk gets a new ID.
  *
  * @param value 16 lower-case hexadecimal digits
  */
@@ -17,7 +17,7 @@ public record NodeId(String value) implements Comparable<NodeId> {
         }
     }
 
-    /** Asked for each member at each entry of the log. */
+    /** Avoids a regular expression, because this runs for every member at every log entry. */
     private static boolean hasShape(String value) {
         boolean has = value.length() == 16;
         for (int i = 0; has && i < value.length(); i++) {
@@ -27,7 +27,7 @@ public record NodeId(String value) implements Comparable<NodeId> {
         return has;
     }
 
-    /** A fresh identity that no other node has. */
+    /** Generates a new, unique ID. */
     public static NodeId random(SecureRandom random) {
         byte[] bytes = new byte[8];
         random.nextBytes(bytes);

@@ -1,13 +1,13 @@
 package org.trestle.cluster.api;
 
-/** What a node is in its cluster, as the operator reads it. */
+/** A node's role in its cluster, as shown to the operator. */
 public enum Role {
     LEADER,
     FOLLOWER,
-    /** Knows of no leader at the moment but is inside its lease. */
+    /** The node knows no leader at the moment, but its lease is still valid. */
     CANDIDATE,
-    /** Has not heard from a quorum for the lease time, and has fenced itself. */
+    /** The node has not heard from a quorum for the lease time and has fenced itself. */
     NO_QUORUM,
-    /** Is on its way in: does not vote yet. */
+    /** The node is joining and does not vote yet. */
     JOINING
 }

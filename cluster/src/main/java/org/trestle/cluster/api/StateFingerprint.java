@@ -1,7 +1,7 @@
 package org.trestle.cluster.api;
 
 /**
- * What all of the replicated state of a node comes to: nodes that have applied the same index have the same digest.
+ * A digest of a node's whole replicated state. Nodes that have applied the same index have the same digest.
  *
  * @param index the last log index that the node has applied
  * @param digest SHA-256 over tables, session directory and members, in hexadecimal

@@ -1,6 +1,6 @@
 package org.trestle.cluster.api;
 
-/** The replicated state has no room for what was to be added; nothing was changed. The message says what is full. */
+/** A change was rejected because the replicated state is full. The message names the limit that was reached. */
 public final class StateFullException extends ClusterUnavailableException {
     private static final long serialVersionUID = 1L;
 

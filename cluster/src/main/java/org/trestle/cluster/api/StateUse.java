@@ -3,19 +3,19 @@ package org.trestle.cluster.api;
 import java.util.List;
 
 /**
- * How much memory the replicated state takes on every node.
+ * The memory that the replicated state uses on every node.
  *
- * @param bytes what it takes
- * @param limit what it may take: as much as the member with the least memory bears; 0 while that is not known of all
- * @param parts what it is made of
+ * @param bytes the current size
+ * @param limit the memory limit of the smallest member; 0 until all members have recorded theirs
+ * @param parts the usage by kind of content
  */
 public record StateUse(long bytes, long limit, List<Part> parts) {
     private static final int ALARM = 80;
 
     /**
-     * One kind of content.
+     * The usage of one kind of content.
      *
-     * @param limit what this kind may take; 0 while that is not known
+     * @param limit the maximum size of this kind; 0 while it is unknown
      */
     public record Part(String name, long bytes, long limit) {
         boolean high() {
@@ -31,7 +31,7 @@ public record StateUse(long bytes, long limit, List<Part> parts) {
         return limit > 0 && bytes >= limit / 100 * ALARM;
     }
 
-    /** Whether it, or one of its parts, is so full that somebody has to act. */
+    /** Returns whether the state or one of its parts is so full that the operator must act. */
     public boolean alarm() {
         for (Part part : parts) {
             if (part.high()) {
@@ -41,7 +41,7 @@ public record StateUse(long bytes, long limit, List<Part> parts) {
         return high(bytes, limit);
     }
 
-    /** In one line; parts that are nearly full are named. */
+    /** Returns a one-line summary that names the parts that are nearly full. */
     public String words() {
         StringBuilder text = new StringBuilder(mebibytes(bytes));
         if (limit > 0) {
@@ -60,7 +60,7 @@ public record StateUse(long bytes, long limit, List<Part> parts) {
         return text.toString();
     }
 
-    /** As people read it. */
+    /** Formats a size for display. */
     public static String mebibytes(long bytes) {
         return bytes > 0 && bytes < 1 << 20 ? "under 1 MiB" : (bytes >> 20) + " MiB";
     }

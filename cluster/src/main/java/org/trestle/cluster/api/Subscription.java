@@ -1,6 +1,6 @@
 package org.trestle.cluster.api;
 
-/** Ends a listening; closing it twice does nothing. */
+/** A listener's registration. Closing it removes the listener and is idempotent. */
 @FunctionalInterface
 public interface Subscription extends AutoCloseable {
     @Override

@@ -9,13 +9,16 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * Replicated tables: domains, call bridges, users, settings. Writes go through the leader and are answered after a quorum
- * has them on disk and this node has applied them; reads are local, lock-free, and see every write that this node has
- * answered. Any thread.
+ * The replicated tables: domains, call bridges, users and settings. Writes go through the leader and complete after a
+ * quorum has them on disk and this node has applied them. Reads are local and lock-free, and see every write that has
+ * completed on this node. Thread-safe.
  */
 public interface Tables {
 
-    /** The result of a change: applied as a whole, or refused as a whole because {@code conflict} was not as expected. */
+    /**
+     * The result of a change, which is either applied or, if the row {@code conflict} was not as expected, rejected as
+     * a whole.
+     */
     record Outcome(boolean applied, @Nullable String conflict, long index) {}
 
     /** Commits a change. Fails with {@link ClusterUnavailableException} when no quorum answers in time. */
@@ -30,19 +33,25 @@ public interface Tables {
         return commit(change);
     }
 
-    /** Runs {@code committing}, whose changes travel together: one entry of the log costs much more than a change. */
+    /**
+     * Runs {@code committing} and batches the changes that it commits, because a log entry costs much more than a
+     * change.
+     */
     void together(Runnable committing);
 
     @Nullable
     Row get(String table, String key);
 
-    /** All rows of a table, ordered by key: a consistent copy. */
+    /** Returns a consistent copy of all rows of a table, ordered by key. */
     List<Row> rows(String table);
 
-    /** The rows whose key begins with {@code prefix}, ordered by key: a consistent copy, at the cost of these rows only. */
+    /**
+     * Returns a consistent copy of the rows whose key starts with {@code prefix}, ordered by key, without scanning
+     * other rows.
+     */
     List<Row> rows(String table, String prefix);
 
-    /** The names of the tables that have a row. */
+    /** Returns the names of the non-empty tables. */
     Set<String> names();
 
     /**
@@ -61,33 +70,34 @@ public interface Tables {
         return true;
     }
 
-    /** All tables at one place in the log. */
+    /** Returns a snapshot of all tables at one log index. */
     TablesImage image();
 
     /**
-     * Puts a piece of a change aside that is too big for one entry of the log. It has no effect until {@link #commitStaged},
-     * which all members of the cluster have to know.
+     * Stages one piece of a change that is too large for one log entry. It has no effect until {@link #commitStaged},
+     * which all members must support.
      *
-     * @param name the same for all pieces of one change, and for no other one
-     * @param number from 0, in order
+     * @param name identifies the change; the same for all its pieces
+     * @param number consecutive, starting at 0
      */
     CompletionStage<Void> stage(String name, int number, Change piece);
 
     /**
-     * Commits all pieces of a change in one entry; refused when they are not all there, because somebody else's change was
-     * committed so meanwhile. What was put aside is gone afterwards, applied or not.
+     * Commits all staged pieces of a change in one entry. It is rejected if pieces are missing because another staged
+     * change was committed in the meantime. All staged pieces are deleted in either case.
      */
     CompletionStage<Outcome> commitStaged(String name, int pieces);
 
     /**
-     * Calls {@code listener} with (before, after) for every change of a row of the table, in log order, on the thread that
-     * applies the log: it must not block. A snapshot that arrives from the leader is told as the differences it makes.
+     * Calls {@code listener} with (before, after) for every changed row of the table, in log order, on the apply
+     * thread. The listener must not block. A snapshot from the leader is reported as its differences from the previous
+     * state.
      */
     Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener);
 
     /**
-     * Runs {@code task} on the thread that applies the log each time that the changes which it has brought together have all been
-     * told: what they lead to can be done for all of them at once.
+     * Runs {@code task} on the apply thread after listeners have been notified of all changes in a batch, so that their
+     * consequences can be processed together.
      */
     Subscription onSettled(Runnable task);
 
@@ -95,8 +105,8 @@ public interface Tables {
     CompletionStage<Void> barrier();
 
     /**
-     * Completes when every member that can be reached has applied what this node has applied; after a bounded wait in any
-     * case, for a member that died a moment ago must not hold anybody up.
+     * Completes when every reachable member has applied what this node has applied. The wait is bounded, so that a
+     * member that has just died does not block the caller.
      */
     CompletionStage<Void> everywhere();
 }

@@ -4,13 +4,16 @@ import java.util.Iterator;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** All replicated tables as they were at one place in the log. Immutable, shares its rows with the state, and is free to keep. */
+/**
+ * A snapshot of all replicated tables at one log index. It is immutable and shares its rows with the state, so it is
+ * cheap to keep.
+ */
 public interface TablesImage {
 
-    /** The last log index whose effects are in it. */
+    /** Returns the last log index that the snapshot includes. */
     long index();
 
-    /** The names of the tables that have a row, ordered. */
+    /** Returns the sorted names of the non-empty tables. */
     Set<String> names();
 
     /** How many rows a table has. */
@@ -19,6 +22,6 @@ public interface TablesImage {
     @Nullable
     Row get(String table, String key);
 
-    /** The rows of a table, ordered by key, one after the other. */
+    /** Iterates over the rows of a table in key order. */
     Iterator<Row> rows(String table);
 }

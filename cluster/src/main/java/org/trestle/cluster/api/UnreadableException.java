@@ -2,7 +2,7 @@ package org.trestle.cluster.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** A row or a message is damaged, or of a newer version. */
+/** A row or a message is corrupt or has a newer format version. */
 public final class UnreadableException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
@@ -28,7 +28,7 @@ public final class UnreadableException extends IllegalArgumentException {
         return newer;
     }
 
-    /** The message about {@code subject}, such as "account alice@example.com". */
+    /** Returns the error message for {@code subject}, such as "account alice@example.com". */
     public String about(String subject) {
         return subject + " " + why;
     }

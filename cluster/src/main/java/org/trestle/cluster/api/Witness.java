@@ -3,16 +3,16 @@ package org.trestle.cluster.api;
 import java.time.Duration;
 
 /**
- * Is told what happens to the cluster as this node sees it. Each node sees it a little differently, and after a start all that
- * its log has is told once more. Called on threads of the cluster: must not block.
+ * Receives cluster events as this node observes them. Each node observes them slightly differently, and the events in
+ * the log are replayed after a restart. Called on cluster threads; must not block.
  */
 public interface Witness {
-    /** There is another leader, or the same one has been elected again. */
+    /** A new leader was elected, or the same leader was re-elected. */
     default void elected(Election election) {}
 
-    /** A member serves; {@code epoch} names this time of it, on all nodes alike. */
+    /** A member started serving. {@code epoch} identifies this period on all nodes. */
     default void began(NodeId node, String name, long epoch) {}
 
-    /** A member serves no longer. {@code ago}: for how long it had not been heard. */
+    /** A member stopped serving. {@code ago} is the time since the last contact with it. */
     default void ended(NodeId node, String name, long epoch, Ending why, Duration ago) {}
 }

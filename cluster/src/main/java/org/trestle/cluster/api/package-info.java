@@ -1,7 +1,7 @@
 /**
- * What the rest of the product knows of the cluster: replicated tables, the session directory, membership, the node
- * bus and the state of it all. Values and interfaces, with how rows are written and failures are told; imports nothing of
- * ours.
+ * The cluster's interface to the rest of the product: replicated tables, the session directory, membership, the node
+ * bus and status. Contains values and interfaces, plus helpers for encoding rows and describing failures. Imports no
+ * other Trestle package.
  */
 @NullMarked
 package org.trestle.cluster.api;

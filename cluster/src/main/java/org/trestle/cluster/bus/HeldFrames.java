@@ -14,14 +14,17 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.UnreadableException;
 import org.trestle.cluster.disk.Durable;
 
-/** What a node that stopped had taken over, and no other node has had: a file keeps it until the next start. Blocking. */
+/**
+ * Persists the frames that no other node had acknowledged when this node stopped, until its next start. All methods
+ * block.
+ */
 public final class HeldFrames {
     /**
      * One frame.
      *
-     * @param node whom it was for
+     * @param node the destination
      * @param at when it was sent
-     * @param position the log index that was applied then
+     * @param position the applied log index at that time
      */
     record Held(NodeId node, byte[] frame, Instant at, long position) {}
 
@@ -30,12 +33,15 @@ public final class HeldFrames {
 
     private final Path file;
 
-    /** In the directory of a membership, whose nodes and positions it speaks of. */
+    /**
+     * The file is in the membership's directory, because its node IDs and log indexes are valid only for that
+     * membership.
+     */
     public HeldFrames(Path directory) {
         this.file = directory.resolve("held");
     }
 
-    /** Each frame is its node, time in ms, position, length and bytes; the number of frames comes first. */
+    /** Writes the number of frames, and then each frame's node, time in ms, log index, length and bytes. */
     void write(List<Held> frames) {
         try {
             if (frames.isEmpty()) {
@@ -55,11 +61,14 @@ public final class HeldFrames {
                         }
                     }));
             LOG.info(
-                    "{} stanzas that no other node has had are kept in {} until this node serves again",
+                    "{} stanzas that no other node has acknowledged are kept in {} until this node " + "serves again",
                     frames.size(),
                     file);
         } catch (IOException failed) {
-            LOG.error("{} stanzas that no other node has had are lost: {}", frames.size(), failed.toString());
+            LOG.error(
+                    "{} stanzas that no other node has acknowledged could not be saved and are lost: {}",
+                    frames.size(),
+                    failed.toString());
         }
     }
 
@@ -84,7 +93,7 @@ public final class HeldFrames {
             return List.of();
         } catch (IOException | UnreadableException damaged) {
             LOG.error(
-                    "what this node had taken over before it stopped cannot be read from {}: {}",
+                    "cannot read the stanzas that this node saved when it stopped from {}: {}",
                     file,
                     damaged.toString());
             return List.of();

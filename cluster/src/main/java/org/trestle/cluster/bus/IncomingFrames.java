@@ -15,25 +15,28 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * What came from one node: each frame is taken once and in its turn, whichever connection brings it, and acknowledged with
- * others in one small message every {@link #PAUSE}, or when much has come, or when it is urgent. A little later the sender hears that it
- * was {@linkplain Tag#PASSED passed on}. Any thread.
+ * Receives the frames from one node. Each frame is delivered once and in order, whichever connection it arrives on.
+ * Acknowledgements are batched and sent every {@link #PAUSE}, after a large amount of data, or immediately for an
+ * urgent frame. Slightly later the sender is told that the frames were {@linkplain Tag#PASSED passed on}. Thread-safe.
  */
 final class IncomingFrames {
     static final Duration PAUSE = Duration.ofMillis(50);
     private static final int MUCH = 256 << 10;
 
-    /** What one event loop of the sender sends in one epoch of both nodes. */
+    /** The frames from one event loop of the sender, within one epoch of each node. */
     private static final class Lane {
         final long sender;
         final long receiver;
-        /** A broken connection's last frames and a new one's first can be read at the same time: one of them waits. */
+        /**
+         * Excludes concurrent delivery, because the last frames of a broken connection and the first of a new one can
+         * be read at the same time.
+         */
         final AtomicBoolean busy = new AtomicBoolean();
 
         volatile long taken;
         volatile long passed;
         volatile boolean missing;
-        /** Something is to be said although nothing new was taken. */
+        /** Whether an acknowledgement is due although no new frame was accepted. */
         volatile boolean asked;
 
         long said;
@@ -55,8 +58,8 @@ final class IncomingFrames {
     private final AtomicInteger speakers = new AtomicInteger();
 
     /**
-     * @param answer takes acknowledgements to the sender, and their reference
-     * @param onAllHad runs its argument when others have had all that this node has sent
+     * @param answer sends an acknowledgement to the sender and takes ownership of the buffer
+     * @param onAllHad runs its argument once other nodes have acknowledged everything that this node has sent
      */
     IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllHad) {
         this.from = from;
@@ -65,7 +68,10 @@ final class IncomingFrames {
         this.onAllHad = onAllHad;
     }
 
-    /** Gives the frame to {@code taker} when it is the next one; false when it came before, or an earlier one is missing. */
+    /**
+     * Passes the frame to {@code taker} if it is next in sequence. Returns false for a duplicate or if an earlier frame
+     * is missing.
+     */
     boolean take(Tag tag, ByteBuf frame, BiConsumer<NodeId, ByteBuf> taker) {
         Lane lane = lane(tag);
         if (lane.sender != tag.sender() || lane.receiver != tag.receiver()) {
@@ -107,7 +113,7 @@ final class IncomingFrames {
         if (known != null && known.sender == tag.sender() && known.receiver == tag.receiver()) {
             return known;
         }
-        // The sender may be ahead of this node in the log: its older epoch never takes the place of its newer one.
+        // The sender may be ahead of this node in the log. An older epoch must never replace a newer one.
         return lanes.compute(
                 tag.lane(),
                 (number, old) -> old != null
@@ -127,7 +133,10 @@ final class IncomingFrames {
         }
     }
 
-    /** Event loops have a pause to deal with what was taken until now; what they have sent by then has to arrive. */
+    /**
+     * Gives the event loops one interval to process the accepted frames, and then waits until their own output is
+     * acknowledged.
+     */
     private void passOn() {
         Map<Lane, Long> taken = new HashMap<>();
         for (Lane lane : lanes.values()) {
@@ -149,7 +158,7 @@ final class IncomingFrames {
         soon();
     }
 
-    /** One thread at a time, which speaks for those that come meanwhile, too. */
+    /** Only one thread sends acknowledgements at a time. It also does the work of threads that arrive meanwhile. */
     private void acknowledge() {
         if (speakers.getAndIncrement() > 0) {
             return;
@@ -162,7 +171,7 @@ final class IncomingFrames {
         }
     }
 
-    /** How far each event loop's frames were taken, where that is news; null when there are none. */
+    /** Builds the acknowledgement for all lanes that have something to report, or returns null if none has. */
     private @Nullable ByteBuf words() {
         ByteBuf words = null;
         for (Map.Entry<Integer, Lane> entry : lanes.entrySet()) {

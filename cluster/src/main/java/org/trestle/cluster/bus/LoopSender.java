@@ -13,11 +13,14 @@ import org.trestle.cluster.api.NodeBus.Verdict;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
-/** All that one event loop sends to other nodes, and what comes back of it. Confined to that loop. */
+/**
+ * Manages the frames that one event loop sends to other nodes, and those that are returned to it. Confined to that
+ * loop.
+ */
 final class LoopSender {
     private static final Duration LOOK = IncomingFrames.PAUSE;
 
-    /** Copying is cheaper than a buffer of two parts for all but large frames. */
+    /** Up to this size, copying a frame is cheaper than a composite buffer. */
     private static final int COPIED = 4 << 10;
 
     private final TransportBus bus;
@@ -26,8 +29,8 @@ final class LoopSender {
     private final Tag nowhere;
     private final Map<NodeId, Outgoing> links = new HashMap<>();
     /**
-     * What was sent in an epoch of either node that is over, and what could not be sent; given back once this node
-     * serves.
+     * Frames that could not be sent, or that were sent in an ended epoch of either node. They are returned once this
+     * node serves.
      */
     private List<Outgoing.Sent> back = new ArrayList<>();
 
@@ -36,7 +39,10 @@ final class LoopSender {
     private boolean looking;
     private final List<Awaited> awaited = new ArrayList<>();
 
-    /** A task that runs when these numbers of these links are acknowledged; {@code again}: more was to be sent again then. */
+    /**
+     * A task that runs when each link has acknowledged its sequence number. {@code again} means that returned frames
+     * were still waiting to be resent.
+     */
     private record Awaited(Map<Outgoing, Long> numbers, boolean again, Runnable task) {}
 
     LoopSender(TransportBus bus, EventExecutor loop, int lane) {
@@ -50,7 +56,10 @@ final class LoopSender {
         return loop;
     }
 
-    /** Takes the reference of {@code frame}; {@code keep}: it waits when it cannot go now; {@code had} makes it urgent. */
+    /**
+     * Sends {@code frame} and takes ownership of it. With {@code keep}, it is queued if it cannot be sent now. A
+     * non-null {@code had} makes it urgent.
+     */
     Verdict send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable had) {
         long epoch = bus.epoch();
         Outgoing link = link(node, epoch);
@@ -68,11 +77,12 @@ final class LoopSender {
             link.onLastHad(had);
         }
         lookLater();
-        // What waits for a link is bounded, and soon given back when there is none: nobody else's stanzas wait for it.
+        // The queue of a disconnected link is bounded and soon returned, so it must not apply backpressure to other
+        // stanzas.
         return link.isWaiting() || bus.isWritable(node) ? Verdict.SENT : Verdict.CONGESTED;
     }
 
-    /** Takes the reference of {@code frame}, which goes to nobody: it comes back when this node serves. */
+    /** Takes ownership of {@code frame} without sending it. It is returned when this node serves. */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
         Outgoing.Sent sent = new Outgoing.Sent(node, tagged(frame, nowhere), at, position);
         return giveBackLater(sent) == Verdict.SENT;
@@ -83,7 +93,7 @@ final class LoopSender {
         return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
     }
 
-    /** Runs {@code task} once what is kept now has been given back. */
+    /** Runs {@code task} once the frames that are held now have been returned. */
     void onGivenBack(Runnable task) {
         givenBack = task;
     }
@@ -112,7 +122,7 @@ final class LoopSender {
         return head;
     }
 
-    /** The link to a node in the present epoch of both; null when one of them is not up. */
+    /** Returns the link to a node for the current epochs of both nodes, or null if either is not up. */
     private @Nullable Outgoing link(NodeId node, long epoch) {
         Outgoing known = links.get(node);
         long receiver = bus.epochOf(node);
@@ -150,7 +160,7 @@ final class LoopSender {
         lookLater();
     }
 
-    /** The node has had all frames up to {@code count}. */
+    /** Handles an acknowledgement from the node. */
     void acknowledged(NodeId node, Tag word) {
         Outgoing link = links.get(node);
         if (link == null || link.sender() != word.sender() || link.receiver() != word.receiver()) {
@@ -185,7 +195,7 @@ final class LoopSender {
             Map<Outgoing, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
             if (each.again || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onHad(each.task); // what came back was sent again
+                onHad(each.task); // the returned frames have been resent, so wait for those
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -206,7 +216,7 @@ final class LoopSender {
         }
     }
 
-    /** Sees to what was not acknowledged: is its receiver, and this node, still in the epoch in which it was sent? */
+    /** Checks the unacknowledged frames: retransmits them, or returns them if the epoch of either node has ended. */
     void look() {
         takeBackOver();
         boolean waits = false;
@@ -230,7 +240,7 @@ final class LoopSender {
         }
     }
 
-    /** What is for nodes that are lost, now. */
+    /** Immediately returns the frames that were sent to lost nodes. */
     void giveBackNow() {
         takeBackOver();
         giveBack();
@@ -241,7 +251,7 @@ final class LoopSender {
             List<Outgoing.Sent> now = back;
             back = new ArrayList<>();
             backBytes = 0;
-            now.forEach(this::giveBack); // what is sent on meanwhile can come back too, the next time
+            now.forEach(this::giveBack); // frames that are resent here may be returned again in the next round
             givenBack.run();
             givenBack = () -> {};
         }
@@ -258,12 +268,12 @@ final class LoopSender {
         }
     }
 
-    /** Whether other nodes have had all that was sent, as far as this node may still say anything. */
+    /** Returns whether all sent frames are acknowledged, or this node is fenced and cannot send anyway. */
     boolean isSettled() {
         return bus.epoch() == 0 || (back.isEmpty() && links.values().stream().allMatch(Outgoing::isEmpty));
     }
 
-    /** The end: gives all that was not acknowledged. */
+    /** Closes the sender and returns all unacknowledged frames. */
     List<Outgoing.Sent> close() {
         links.values().forEach(this::takeBack);
         links.clear();

@@ -11,27 +11,33 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * What one event loop sends to one node while both are in one epoch: each frame is kept until it is acknowledged, and
- * told again when it seems to be missing. Confined to that loop.
+ * The frames from one event loop to one node, within one epoch of each node. Each frame is retained until it is
+ * acknowledged, and retransmitted if it appears to be lost. Confined to that loop.
  */
 final class Outgoing {
-    /** Bytes without an acknowledgement; what goes beyond is refused. */
+    /** Maximum unacknowledged bytes. Further frames are refused. */
     static final long MOST = 16 << 20;
 
-    /** Acknowledgements come every {@link IncomingFrames#PAUSE}; after so many looks without one something is wrong. */
+    /**
+     * Acknowledgements arrive every {@link IncomingFrames#PAUSE}. After this many checks without one, the receiver is
+     * probed.
+     */
     private static final int PATIENCE = 4;
 
-    /** What the other node has not passed on is not kept for ever: earlier releases never say that they have. */
+    /**
+     * Acknowledged frames are retained at most this long, because earlier releases never report that they passed them
+     * on.
+     */
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record Urgent(long number, Runnable had) {}
 
     /**
-     * A frame that the other node may have, or not.
+     * A frame that was sent and may or may not have arrived.
      *
-     * @param frame with its {@link Tag}
-     * @param at when it was sent, in nanoseconds of the timers
-     * @param position the log index that was applied when it was sent
+     * @param frame including its {@link Tag}
+     * @param at when it was sent, in the timers' nanoseconds
+     * @param position the applied log index when it was sent
      * @param had whether the other node has acknowledged it
      */
     record Sent(NodeId node, ByteBuf frame, long at, long position, boolean had) {
@@ -52,8 +58,8 @@ final class Outgoing {
     private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * What the other node has acknowledged is kept until it has passed it on, to the node that would go on with the receiver's
-     * session, and where these two do not hear each other it never does.
+     * Acknowledged frames, retained until the receiver has replicated them to its standby. That never happens while
+     * those two nodes are partitioned.
      */
     private final Deque<Sent> had = new ArrayDeque<>();
 
@@ -63,12 +69,12 @@ final class Outgoing {
 
     private long acknowledged;
     private long bytes;
-    /** How many of those without an acknowledgement were given to the link since it last failed. */
+    /** The number of unacknowledged frames that have been written to the link since it last failed. */
     private int told;
 
     private int looks;
 
-    /** {@code link} gives a frame to the link, whose reference it takes; false when there is none. */
+    /** {@code link} writes a frame and takes ownership of it. It returns false if there is no connection. */
     Outgoing(NodeId node, long sender, long receiver, FrameBudget budget, Predicate<ByteBuf> link) {
         this.budget = budget;
         this.node = node;
@@ -93,17 +99,17 @@ final class Outgoing {
         return unacknowledged.isEmpty();
     }
 
-    /** Whether nothing is kept any more. */
+    /** Returns whether no frames are retained. */
     boolean isForgotten() {
         return unacknowledged.isEmpty() && had.isEmpty();
     }
 
-    /** How many were acknowledged. */
+    /** Returns the number of acknowledged frames. */
     long acknowledged() {
         return acknowledged;
     }
 
-    /** Whether there are frames that no link has taken yet. */
+    /** Returns whether some frames have not been written to a link yet. */
     boolean isWaiting() {
         return told < unacknowledged.size();
     }
@@ -114,14 +120,14 @@ final class Outgoing {
                 && budget.admits(length, bytes, unacknowledged.size(), priority);
     }
 
-    /** The number that the next frame has. */
+    /** Returns the sequence number of the next frame. */
     long next() {
         return acknowledged + unacknowledged.size() + 1;
     }
 
     /**
-     * Sends a frame, or keeps it until there is a link; without {@code keep} it is false, and nothing has happened, when
-     * there is none.
+     * Sends a frame. If there is no link, the frame is queued with {@code keep}; otherwise the call returns false and
+     * has no effect.
      */
     boolean send(Sent sent, boolean keep) {
         boolean inTurn = told == unacknowledged.size();
@@ -138,11 +144,14 @@ final class Outgoing {
         return true;
     }
 
-    /** The other node has had all up to {@code count}; {@code missing}: and later ones, which it did not take. */
+    /**
+     * Handles an acknowledgement of all frames up to {@code count}. {@code missing} means that the receiver discarded
+     * later frames because of a gap.
+     */
     void acknowledge(long count, boolean missing) {
         long fresh = count - acknowledged;
         if (fresh < 0 || fresh > unacknowledged.size()) {
-            return; // an older word, or one of nobody's
+            return; // a stale or invalid acknowledgement
         }
         for (long i = 0; i < fresh; i++) {
             Sent sent = unacknowledged.remove();
@@ -172,7 +181,7 @@ final class Outgoing {
         urgent.add(new Urgent(next() - 1, task));
     }
 
-    /** All up to {@code count} outlive the other node. */
+    /** Releases the frames up to {@code count}, which now survive the loss of the receiver. */
     void passed(long count) {
         while (!had.isEmpty() && acknowledged - had.size() < count) {
             forgetOldest();
@@ -189,7 +198,7 @@ final class Outgoing {
         }
     }
 
-    /** Called now and then while something waits for an acknowledgement; {@code open}: the link takes frames. */
+    /** Called periodically while frames are retained. {@code open} is true if the link is writable. */
     void look(boolean open, long now) {
         while (!had.isEmpty() && (hadBytes > MOST || budget.isScarce() || now - had.element().at > KEPT_NANOS)) {
             forgetOldest();
@@ -198,10 +207,10 @@ final class Outgoing {
             return;
         }
         if (told < unacknowledged.size()) {
-            tellAgain(); // the link had failed: nobody knows what arrived before
+            tellAgain(); // the link failed, so it is unknown which frames arrived
         } else if (++looks >= PATIENCE) {
-            // The link can have broken, and be a new one, between two frames. The last one is the question: who has all
-            // before it acknowledges it, who misses some says so.
+            // The link may have been replaced between two frames. Resend the last frame as a probe: the receiver either
+            // acknowledges it or reports a gap.
             looks = 0;
             if (!link.test(unacknowledged.getLast().frame().retainedDuplicate())) {
                 told = 0;

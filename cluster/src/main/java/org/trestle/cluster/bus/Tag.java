@@ -3,17 +3,21 @@ package org.trestle.cluster.bus;
 import io.netty.buffer.ByteBuf;
 
 /**
- * What each frame of the bus begins with: the epoch of the node that sends, the epoch of the node that is to receive,
- * and which of the sender's event loops says it as which of its frames. All numbers are big-endian.
+ * The header of each bus frame: the epochs of sender and receiver, the sender's event loop, and the frame's sequence
+ * number. All numbers are big-endian.
  *
- * @param lane the number of the event loop, 15 bits; in acknowledgements with {@link #PASSED}, or without
- * @param number from 1 on, 47 bits
- * @param urgent the frame is to be acknowledged at once; in acknowledgements: later frames came and were not taken
+ * @param lane the number of the event loop, 15 bits; an acknowledgement may also set {@link #PASSED}
+ * @param number the sequence number, starting at 1, 47 bits
+ * @param urgent requests an immediate acknowledgement; in an acknowledgement, it means that later frames were discarded
+ *     because of a gap
  */
 record Tag(long sender, long receiver, int lane, long number, boolean urgent) {
     static final int LENGTH = 3 * Long.BYTES;
 
-    /** What the receiver has sent because of these frames has arrived, too. Releases that do not know it find no such lane. */
+    /**
+     * Marks an acknowledgement which confirms that everything the receiver sent as a result of these frames has also
+     * arrived. Older releases ignore it as an unknown lane.
+     */
     static final int PASSED = 1 << 15;
 
     private static final int NUMBER_BITS = 47;

@@ -33,9 +33,9 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * The node bus over the peer transport, whose links batch frames per loop turn and can break. Each frame has a {@link
- * Tag}: it counts only in the epochs of sender and receiver for which it was sent, so a node that was declared lost
- * neither says nor takes anything of what others have been given back.
+ * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a {@link Tag}
+ * and is valid only in the epochs of sender and receiver for which it was sent. A node that was declared lost therefore
+ * can neither send nor receive frames that have been returned to their senders.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);
@@ -43,12 +43,15 @@ public final class TransportBus implements NodeBus {
     private static final String TAKEN = "bus-taken";
     private static final Duration LOOK = Duration.ofMillis(5);
     /**
-     * How often is looked whether a node that was lost has fallen silent: for a second, and longer on a machine that stands still,
-     * because then nothing of what has come is read either.
+     * Number of checks whether a lost node's connections have drained. They take one second, or longer on a paused
+     * host, which does not read its input either.
      */
     private static final int LOOKS = 200;
 
-    /** For one that has been silent for as long already: its connections stay open, and bring nothing. */
+    /**
+     * Number of checks for a node that has already been silent for that second. Its connections stay open but carry
+     * nothing.
+     */
     private static final int FEW_LOOKS = 20;
 
     private static final int DIRECT_MEMORY_PERCENT = 12;
@@ -68,7 +71,7 @@ public final class TransportBus implements NodeBus {
     private final Map<EventExecutor, LoopSender> senders = new ConcurrentHashMap<>();
     private final Map<Integer, LoopSender> lanes = new ConcurrentHashMap<>();
     private final AtomicInteger loops = new AtomicInteger();
-    /** Event loops that have not looked yet since an epoch ended. */
+    /** The number of event loops that have not checked their frames since an epoch ended. */
     private final AtomicInteger owing = new AtomicInteger();
 
     private final Map<NodeId, IncomingFrames> incoming = new ConcurrentHashMap<>();
@@ -77,7 +80,7 @@ public final class TransportBus implements NodeBus {
     private volatile @Nullable Consumer<Returned> taker;
 
     /**
-     * @param epoch this node's epoch while it serves, 0 while it must be silent
+     * @param epoch this node's epoch while it serves, or 0 while it must not send
      * @param position the log index that this node has applied
      */
     public TransportBus(
@@ -176,8 +179,8 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * {@link #onHad} for all event loops, behind what follows from the frames that were taken until now: a frame goes to the loop of its
-     * receiver, and that one says what it has to say at the end of its turn.
+     * Like {@link #onHad}, but for all event loops and including the output caused by the frames received so far. That
+     * takes two passes, because a frame moves to its recipient's loop, which sends at the end of its iteration.
      */
     private void onAllHad(Runnable task) {
         onAll(
@@ -267,7 +270,7 @@ public final class TransportBus implements NodeBus {
         taker = to;
     }
 
-    /** An epoch of some node began or ended: what was for it is given back now rather than a moment later. */
+    /** Called when a node's epoch begins or ends, to return its frames now instead of at the next periodic check. */
     public void look() {
         for (LoopSender sender : lanes.values()) {
             owing.incrementAndGet();
@@ -372,13 +375,13 @@ public final class TransportBus implements NodeBus {
         try {
             to.accept(new Returned(sent.node(), sent.frame(), at(sent), sent.position(), sent.had()));
         } catch (RuntimeException failed) {
-            LOG.error("node={} a frame that came back failed", sent.node(), failed);
+            LOG.error("node={} the handler of a returned frame failed", sent.node(), failed);
         }
     }
 
     /**
-     * Completes when other nodes have had all that was sent, or after {@code patience}: what a node has taken over is not to end
-     * with it when it stops in good order.
+     * Completes when other nodes have acknowledged all sent frames, or after {@code patience}. This prevents a graceful
+     * shutdown from losing stanzas that the node has accepted.
      */
     public CompletionStage<Void> settled(Duration patience) {
         long end = nanos() + patience.toNanos();
@@ -402,9 +405,9 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Gives back what a former process of this node held, once this one serves.
+     * Returns the frames that a previous process of this node saved, once this node serves.
      *
-     * @param files does one thing after the other
+     * @param files a serial executor
      */
     public void resume(HeldFrames held, Executor files) {
         files.execute(() -> {
@@ -424,7 +427,7 @@ public final class TransportBus implements NodeBus {
         return timers.nanos() - Math.max(0, Duration.between(at, timers.now()).toNanos());
     }
 
-    /** Nothing more is sent or given back; what no other node has had goes into {@code held}, by way of {@code files}. */
+    /** Stops sending and returning frames, and saves the unacknowledged ones in {@code held} using {@code files}. */
     public CompletionStage<Void> close(HeldFrames held, Executor files) {
         taker = null;
         Queue<HeldFrames.Held> left = new ConcurrentLinkedQueue<>();

@@ -11,13 +11,13 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Tells members how far this one has applied the log when they wait for that: each message wakes two nodes, and nobody waits for what
- * is said in a room. Members of releases that do not ask are told of everything.
+ * Reports this node's applied index to the members that wait for it. Reports are sent on demand, because each wakes two
+ * nodes and no member waits for entries such as room messages. Members of releases that never ask receive every update.
  */
 final class AppliedNews {
     private static final String APPLIED = "applied";
     private static final String WANTED = "wanted";
-    /** What a member wants that has never asked. */
+    /** The requested index of a member that has never asked. */
     private static final long EVERYTHING = Long.MAX_VALUE;
 
     private final PeerTransport transport;
@@ -28,16 +28,16 @@ final class AppliedNews {
     private volatile boolean owes = true;
 
     /**
-     * Of one run of a member.
+     * A member's request within one of its epochs.
      *
-     * @param wanted the last entry that it has asked for, or {@link #EVERYTHING}
-     * @param told how far it knows this node to be
+     * @param wanted the highest index that it has asked for, or {@link #EVERYTHING}
+     * @param told the last applied index reported to it
      */
     private record Wish(long epoch, long wanted, long told) {}
 
     /**
-     * @param loop runs one task at a time, in order
-     * @param learned when a member has told how far it is
+     * @param loop a serial executor
+     * @param learned runs when a member has reported its applied index
      */
     AppliedNews(
             PeerTransport transport,
@@ -64,7 +64,7 @@ final class AppliedNews {
         });
     }
 
-    /** Asks those members for word that are not known to have applied the entry at {@code index}. Any thread. */
+    /** Requests a report from each member that is not known to have applied the entry at {@code index}. Thread-safe. */
     void want(long index) {
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self()) && pings.applied(member) < index) {
@@ -74,13 +74,14 @@ final class AppliedNews {
     }
 
     private void wanted(NodeId from, long index) {
-        owes = true; // before it is looked how far this node is
+        owes = true; // must be set before the applied index is read
         Wish known = wish(from);
         long now = applied.getAsLong();
         long before = known == null || known.wanted() == EVERYTHING ? index : known.wanted();
         wishes.put(from, new Wish(members.epoch(from), Math.max(before, index), now));
         if (now >= index) {
-            transport.tell(from, APPLIED, body(now)); // again, too: it may have been lost
+            transport.tell(
+                    from, APPLIED, body(now)); // even if already reported, because that message may have been lost
         }
     }
 
@@ -89,12 +90,12 @@ final class AppliedNews {
         return known != null && known.epoch() == members.epoch(member) ? known : null;
     }
 
-    /** Whether somebody is to be told of what this node applies next. Any thread. */
+    /** Returns whether any member needs a report of the next applied entry. Thread-safe. */
     boolean owes() {
         return owes;
     }
 
-    /** Tells whoever is to know how far this node is. On the loop. */
+    /** Reports the applied index to the members that need it. Runs on the loop. */
     void tell() {
         long now = applied.getAsLong();
         boolean more = false;

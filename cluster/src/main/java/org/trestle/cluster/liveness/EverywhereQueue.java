@@ -16,11 +16,11 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Those who wait until an entry is applied on every member that can be reached, each for a bounded time: a member that
- * died a moment ago must not hold up a login.
+ * The callers that wait until every reachable member has applied an entry. Each wait is bounded, so that a member that
+ * has just died cannot block a login.
  */
 final class EverywhereQueue {
-    /** Whether an entry is applied wherever it has to be. */
+    /** Tests whether all required members have applied an entry. */
     interface Reach {
         boolean reaches(long index, @Nullable NodeId owner);
     }
@@ -39,8 +39,8 @@ final class EverywhereQueue {
     private record Waiter(long index, @Nullable NodeId owner, long deadline, CompletableFuture<Void> done) {}
 
     /**
-     * @param look how often those who wait are looked at when there is no news
-     * @param ask has the other members tell when they have applied an entry
+     * @param look the interval at which waiters are checked if no reports arrive
+     * @param ask asks the other members to report when they have applied an entry
      * @param notifier scans the queue and completes the waiters, which is client work
      */
     EverywhereQueue(Timers timers, Duration look, Reach everywhere, LongConsumer ask, Executor notifier) {
@@ -52,8 +52,8 @@ final class EverywhereQueue {
     }
 
     /**
-     * @param owner who must have applied it, or be lost, even if it cannot be reached; null for nobody
-     * @param patience how long to wait at most
+     * @param owner a node that must have applied the entry or be lost, even if it is unreachable; may be null
+     * @param patience the maximum wait
      */
     CompletionStage<Void> await(long index, @Nullable NodeId owner, Duration patience) {
         if (everywhere.reaches(index, owner)) {
@@ -68,7 +68,7 @@ final class EverywhereQueue {
                 ask.accept(highest.get());
             });
         }
-        check(); // the news may have come between the first look and the entry in the queue
+        check(); // a report may have arrived between the first check and adding the waiter
         watchDeadlines();
         return done;
     }
@@ -77,7 +77,7 @@ final class EverywhereQueue {
         return waiters.isEmpty();
     }
 
-    /** Some member has applied more, or is out of reach. */
+    /** Called when a member has applied more entries or has become unreachable. */
     void check() {
         if (!waiters.isEmpty() && checking.compareAndSet(false, true)) {
             notifier.execute(this::completeReady);

@@ -3,12 +3,12 @@ package org.trestle.cluster.liveness;
 import java.time.Duration;
 
 /**
- * The times by which nodes judge each other.
+ * The timing of failure detection.
  *
- * @param lease how long a node may go on without hearing from a quorum before it fences itself
- * @param margin what the leader waits beyond the lease before it declares a silent node lost, so that the node has fenced
- *     itself by then whatever the clocks' drift
- * @param ping how often every member asks every other
+ * @param lease how long a node may serve without quorum contact before it fences itself
+ * @param margin how long the leader waits beyond the lease before it declares a silent node lost, so that the node has
+ *     fenced itself despite clock drift
+ * @param ping the interval at which each member pings the others
  */
 public record Lease(Duration lease, Duration margin, Duration ping) {
 
@@ -20,7 +20,7 @@ public record Lease(Duration lease, Duration margin, Duration ping) {
         }
     }
 
-    /** The same proportions for another lease. */
+    /** Scales the default proportions to another lease. */
     public static Lease of(Duration lease) {
         return new Lease(lease, lease.dividedBy(4), lease.dividedBy(8));
     }

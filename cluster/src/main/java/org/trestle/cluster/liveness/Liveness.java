@@ -23,23 +23,23 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Judges whether this node may serve, and, on the leader, which members are lost.
+ * Decides whether this node may serve and, on the leader, which members are lost.
  *
- * <p>A node serves while it has heard from a quorum within the lease and its announced epoch is not over. The leader
- * declares a member lost when it was silent for lease and margin, or at once when its process has ended or has taken
- * leave. All decisions are made on the control executor. Listeners and waiting callers are notified on a second executor, so their
- * work cannot delay a decision. Queries are thread-safe.
+ * <p>A node serves while it has heard from a quorum within the lease and its announced epoch has not ended. The leader
+ * declares a member lost after it has been silent for lease plus margin, or immediately if its process has exited or
+ * shut down. All decisions are made on the control executor. Listeners and waiting callers are notified on a second
+ * executor, so their work cannot delay a decision. Queries are thread-safe.
  */
 public final class Liveness implements AutoCloseable {
-    /** To a node that serves nobody, a member that missed this many pings is not up. */
+    /** While this node is not serving, it reports a member as down after this many missed pings. */
     private static final int PINGS_TO_BE_UP = 3;
 
-    /** Members are asked so much more rarely while nobody is served. */
+    /** The ping interval is multiplied by this factor while no client is connected. */
     private static final int REST = 2;
 
     private static final int LOOKS_IN_A_LEASE = 20;
 
-    /** A process that comes to its next look by this part of a lease too late has stood still. */
+    /** The process counts as paused if a periodic check is late by more than the lease divided by this number. */
     private static final int STILL = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
@@ -73,7 +73,7 @@ public final class Liveness implements AutoCloseable {
     private boolean heardQuorum;
     private long gaps;
     private volatile long judged;
-    /** When it is to judge again, at the latest. */
+    /** When the next periodic check is due. */
     private volatile long next;
 
     private volatile long stood;
@@ -81,23 +81,21 @@ public final class Liveness implements AutoCloseable {
     private long leadingSince;
     private boolean leading;
     private Timers.@Nullable Timer tick;
-    /** From one time that members are asked to the next. */
+    /** The current ping interval. */
     private volatile Duration between;
-    /** When members are asked again. */
+    /** When the next ping round is due. */
     private long round;
-    /** When the next member is lost unless it is heard before. */
+    /** The earliest time at which a silent member must be declared lost. */
     private long overdue;
 
-    /**
-     * An epoch of another member, and when this node, as leader, first saw it: older silence does not count against it.
-     */
+    /** Another member's epoch, and when this leader first saw it. Earlier silence does not count against the member. */
     private record Epoch(long number, long since) {}
 
     /**
-     * This node heard no quorum for the lease, which ended its epoch.
+     * Describes how this node fenced itself after a whole lease without quorum contact, which ended its epoch.
      *
-     * @param why whether it heard nothing, or stood still itself
-     * @param silence since it last heard a quorum
+     * @param why whether it was cut off or its own process was paused
+     * @param silence the time since its last quorum contact
      */
     public record Fence(long epoch, Ending why, Duration silence) {}
 
@@ -135,7 +133,8 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Begins to ping, to judge, and to announce this node's epoch. Both executors must run one task at a time, in order.
+     * Starts pinging, failure detection, and the announcement of this node's epoch. Both executors must run one task at
+     * a time, in order.
      *
      * @param loop makes the decisions
      * @param notifier calls the listeners and completes the stages of {@link #everywhere}
@@ -155,7 +154,7 @@ public final class Liveness implements AutoCloseable {
         return liveness;
     }
 
-    /** One timer for all that is done now and then: each wakes the node. */
+    /** Runs all periodic work from one timer, because each timer wakes the node. */
     private void keepLooking() {
         if (closed) {
             return;
@@ -164,7 +163,7 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             between = serving && members.isAtRest() ? lease.ping().multipliedBy(REST) : lease.ping();
             pings.round(between);
-            tellApplied(); // a new member may have come, who has not asked yet
+            tellApplied(); // a new member may have joined that has not asked for reports yet
             round = now + between.toNanos();
         }
         judge();
@@ -174,8 +173,8 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Until the next look: until members are asked again, or until this node's lease or a member's is over if nothing is heard
-     * before. A node that does not serve yet looks more often.
+     * Returns the time until the next check: the next ping round, or the expiry of this node's or a member's lease. A
+     * node that is not serving checks more often.
      */
     private long pause(long now) {
         long pause = serving ? between.toNanos() : lease.lease().toNanos() / LOOKS_IN_A_LEASE;
@@ -200,7 +199,7 @@ public final class Liveness implements AutoCloseable {
         }
     }
 
-    /** That all is well is no news, unless somebody waits for it: each task wakes the node. */
+    /** Ignores a ping response unless this node is not serving or a caller waits, because each task wakes the node. */
     private void answered() {
         if (!serving || !waiting.isEmpty()) {
             loop.execute(this::news);
@@ -220,7 +219,10 @@ public final class Liveness implements AutoCloseable {
         }
     }
 
-    /** Nobody waits for a node that does not serve: after a start it applies thousands of old entries, and says so at their end. */
+    /**
+     * Reports the applied index only while serving. No member waits for a node that is not serving, and after a start
+     * it replays thousands of entries.
+     */
     private void tellApplied() {
         telling.set(false);
         if (!serving) {
@@ -239,10 +241,10 @@ public final class Liveness implements AutoCloseable {
         LogStatus status = log.status();
         long now = timers.nanos();
         if (alone(status)) {
-            lastQuorum = now; // nobody else can have declared it lost
+            lastQuorum = now; // no other node can have declared it lost
         }
-        // After a gap (the process was stopped, or the quorum was away) this node may have been declared lost in an
-        // entry that has not arrived yet: it begins a new epoch before it serves again.
+        // After a gap (the process was paused, or quorum was lost), this node may have been declared lost in an entry
+        // that it has not received yet. It must start a new epoch before it serves again.
         if (now - lastQuorum >= lease.lease().toNanos()) {
             if (ownEpoch != NONE) {
                 boolean still = judged != 0 && now - judged > lease.lease().toNanos() / 2;
@@ -251,14 +253,14 @@ public final class Liveness implements AutoCloseable {
             }
             ownEpoch = NONE;
             gaps++;
-            leading = false; // its own silence must not count against the others
+            leading = false; // its own gap must not count as silence of the others
             serve(false);
         }
         if (standsStill(now)) {
             stood = now;
         }
         judged = now;
-        // A node that has just won an election has heard no quorum as leader yet: what it heard before counts on.
+        // A new leader has had no quorum contact as leader yet, so its earlier contact remains valid.
         heardQuorum |= status.quorumHeard() != 0;
         lastQuorum = Math.max(lastQuorum, status.quorumHeard());
         boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
@@ -270,7 +272,7 @@ public final class Liveness implements AutoCloseable {
         lead(quorum && status.leading(), now);
     }
 
-    /** Whether this node is the whole cluster, so that it is the quorum at any time. */
+    /** Returns whether this node is the only member and therefore always has quorum. */
     private boolean alone(LogStatus status) {
         return status.members().size() == 1 && status.members().get(0).id().equals(transport.self());
     }
@@ -312,8 +314,11 @@ public final class Liveness implements AutoCloseable {
         } else if (!closed) {
             boolean silent = timers.nanos() - lastQuorum >= lease.lease().toNanos();
             LOG.warn(
-                    "fenced: {}; streams are closed and logins refused until this node has a quorum and a new run",
-                    silent ? "no word from a quorum for " + lease.lease().toMillis() + " ms" : "this run is over");
+                    "fenced: {}; closing streams and refusing logins until this node regains quorum and "
+                            + "starts a new epoch",
+                    silent
+                            ? "no contact with a quorum for " + lease.lease().toMillis() + " ms"
+                            : "its epoch has ended");
         }
         List<Consumer<Boolean>> current = List.copyOf(listeners);
         notifier.execute(() -> current.forEach(listener -> listener.accept(may)));
@@ -383,7 +388,7 @@ public final class Liveness implements AutoCloseable {
         return true;
     }
 
-    /** Whether it may serve, as far as is known: it was not declared lost, and its process has not ended. */
+    /** Returns whether the member might still serve: it was not declared lost, and its process has not exited. */
     private boolean mayServe(NodeId member) {
         return !pings.gone(member) && !members.ended(member, members.epoch(member));
     }
@@ -394,38 +399,42 @@ public final class Liveness implements AutoCloseable {
         return heard != 0 && now - heard < most && mayServe(member);
     }
 
-    /** Completes when every member that can be reached has applied the entry at {@code index}, or after a bounded wait. */
+    /** Completes when every reachable member has applied the entry at {@code index}, or after a bounded wait. */
     public CompletionStage<Void> everywhere(long index) {
         return waiting.await(index, null, lease.lease());
     }
 
     /**
-     * The same for an entry that takes something from {@code owner}: that one may go on with it until it has applied the entry, is
-     * declared lost, or has heard no quorum for its lease, whether it can be reached or not.
+     * Also waits for {@code owner}, from which the entry takes a claim. Even if it is unreachable, it may act on the
+     * claim until it has applied the entry, is declared lost, or its lease expires.
      */
     public CompletionStage<Void> everywhere(long index, NodeId owner) {
         return waiting.await(index, owner, lease.lease().plus(lease.margin()));
     }
 
-    /** Whether this node may serve: also false at once after the process was stopped for longer than the lease. */
+    /**
+     * Returns whether this node may serve. This is false immediately after the process was paused for longer than the
+     * lease.
+     */
     public boolean serving() {
         return serving && timers.nanos() - lastQuorum < lease.lease().toNanos();
     }
 
-    /** This node's present epoch, which its bus frames carry; 0 before the first announcement. */
+    /** Returns this node's current epoch, which its bus frames carry, or 0 before the first announcement. */
     public long epoch() {
         return ownEpoch;
     }
 
-    /** How long ago a member was heard, or null when never. */
+    /** Returns the time since the last contact with a member, or null if there was none. */
     public @Nullable Duration sinceHeard(NodeId member) {
         long heard = pings.lastHeard(member);
         return heard == 0 ? null : Duration.ofNanos(Math.max(0, timers.nanos() - heard));
     }
 
     /**
-     * Whether a member was heard within the lease and its address is not dead. A node that has fenced itself, which it may
-     * do before the lease is over, asks for a younger word: else it would say that all are up and that it has no quorum.
+     * Returns whether a member was heard within the lease and its process has not exited. A fenced node requires more
+     * recent contact, because it may fence itself before that lease expires and would otherwise report all members up
+     * but no quorum.
      */
     public boolean up(NodeId member) {
         Duration since = sinceHeard(member);
@@ -433,7 +442,7 @@ public final class Liveness implements AutoCloseable {
         return since != null && since.compareTo(within) < 0 && !pings.gone(member);
     }
 
-    /** How this node lost its quorum; null while it serves, and when its epoch ended for another reason. */
+    /** Returns how this node lost its quorum, or null while it serves or if its epoch ended for another reason. */
     public @Nullable Fence fence() {
         return fence;
     }
@@ -442,13 +451,15 @@ public final class Liveness implements AutoCloseable {
         return judged != 0 && now - next > lease.lease().toNanos() / STILL;
     }
 
-    /** Whether this process has stood still within the last lease, for longer than leaders may. Any thread. */
+    /**
+     * Returns whether, within the last lease, this process was paused for longer than a leader can afford. Thread-safe.
+     */
     public boolean stoodStill() {
         long now = timers.nanos();
         return standsStill(now) || (stood != 0 && now - stood < lease.lease().toNanos());
     }
 
-    /** Why an epoch of another member ended, as far as this node can see. */
+    /** Returns why another member's epoch ended, as far as this node can tell. */
     public Ending ending(NodeId member, long epoch) {
         return pings.hasLeft(member, epoch)
                 ? Ending.STOPPED
@@ -465,7 +476,7 @@ public final class Liveness implements AutoCloseable {
         return () -> loop.execute(() -> listeners.remove(listener));
     }
 
-    /** Stops judging; this node serves no more. */
+    /** Stops failure detection. This node no longer serves. */
     @Override
     public void close() {
         closed = true;

@@ -3,7 +3,7 @@ package org.trestle.cluster.liveness;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.NodeId;
 
-/** The two commands that liveness writes to the log. */
+/** The two commands that failure detection writes to the log. */
 public interface LivenessCommands {
 
     /** Announces a new epoch of this node; completes with its number once applied here. */

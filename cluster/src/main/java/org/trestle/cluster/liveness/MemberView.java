@@ -3,16 +3,16 @@ package org.trestle.cluster.liveness;
 import java.util.Collection;
 import org.trestle.cluster.api.NodeId;
 
-/** What the replicated state says of the members: reads are local, lock-free, and from any thread. */
+/** The members according to the replicated state. Reads are local, lock-free and thread-safe. */
 public interface MemberView {
 
-    /** All members, this node among them. */
+    /** Returns all members, including this node. */
     Collection<NodeId> members();
 
-    /** The log index at which the node announced its present epoch; 0 when it never did. */
+    /** Returns the log index at which the node announced its current epoch, or 0 if it never did. */
     long epoch(NodeId node);
 
-    /** Whether nobody is served just now, by any node. */
+    /** Returns whether no client is connected to any node. */
     default boolean isAtRest() {
         return false;
     }

@@ -12,14 +12,16 @@ import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Asks every other member now and then, and remembers when each answered, whether its process has ended or has taken leave,
- * and how far it has applied the log.
+ * Pings the other members periodically. For each one it records the last response, whether its process has exited or
+ * shut down gracefully, and its applied index.
  */
 final class Pings {
     static final String SUBJECT = "ping";
     static final String LEAVE = "leave";
 
-    /** Every so many rounds all are asked: what a member has applied is told by itself, and may be lost on the way. */
+    /**
+     * Every this many rounds, all members are pinged, because their reports of the applied index may have been lost.
+     */
     private static final int ALL = 8;
 
     private final PeerTransport transport;
@@ -33,10 +35,10 @@ final class Pings {
     private int rounds;
 
     /**
-     * What is known of one member; a fresh value for each piece of news.
+     * An immutable record of what is known about one member.
      *
-     * @param gone when its process was found to have ended, 0 when it was not
-     * @param left the epoch of which the member itself has said that it is over
+     * @param gone when its process was found to have exited, or 0
+     * @param left the epoch whose end the member itself has announced
      */
     private record Seen(long answered, long gone, long left, long applied, boolean asking) {
         static final Seen NOTHING = new Seen(0, 0, 0, 0, false);
@@ -67,9 +69,9 @@ final class Pings {
     }
 
     /**
-     * @param every how often {@link #round} is called while somebody is served
-     * @param news when a member has taken leave, or does not answer
-     * @param answered when it does
+     * @param every the interval of {@link #round} while clients are connected
+     * @param news runs when a member announces its shutdown or does not respond
+     * @param answered runs when a member responds
      */
     Pings(
             PeerTransport transport,
@@ -103,9 +105,9 @@ final class Pings {
     }
 
     /**
-     * Asks every member that owes no answer, and that has not been heard since the last round anyway.
+     * Pings every member that has no ping in flight and has not been heard from since the last round.
      *
-     * @param pause until the next round
+     * @param pause the time until the next round
      */
     void round(Duration pause) {
         seen.keySet().retainAll(members.members());
@@ -117,7 +119,7 @@ final class Pings {
         }
     }
 
-    /** Who was asked in one round, or has asked this node, is left alone in the next one. */
+    /** A member that exchanged a ping with this node in one round is skipped in the next. */
     private boolean isFresh(NodeId member, Duration pause) {
         long heard = transport.lastHeard(member);
         return heard != 0 && timers.nanos() - heard < pause.toNanos() * 3 / 2;
@@ -155,8 +157,8 @@ final class Pings {
     }
 
     /**
-     * A connection to that member was refused. By itself that proves nothing: a firewall can reject what is for a node that
-     * serves. Together with connections that ended as only those of a process do it does.
+     * Handles a refused connection. That alone proves nothing, because a firewall can reject connections to a node that
+     * still serves. The member counts as gone only if its connections also ended in a way that indicates process exit.
      */
     void refused(NodeId member) {
         if (transport.abandoned(member)) {
@@ -164,7 +166,10 @@ final class Pings {
         }
     }
 
-    /** Tells the others that this node serves no more in that epoch: they need not wait until its lease is over. */
+    /**
+     * Announces that this node has stopped serving in that epoch, so that the others need not wait for its lease to
+     * expire.
+     */
     void leave(long epoch) {
         byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(epoch).array();
         for (NodeId member : members.members()) {
@@ -174,7 +179,7 @@ final class Pings {
         }
     }
 
-    /** A member says how far it has applied the log. */
+    /** Records the applied index that a member has reported. */
     void learn(NodeId member, long index) {
         seen.merge(member, Seen.NOTHING.told(index), (old, fresh) -> old.told(index));
     }
@@ -183,25 +188,25 @@ final class Pings {
         return ByteBuffer.allocate(Long.BYTES).putLong(applied.getAsLong()).array();
     }
 
-    /** The last sign of life; 0 when there was none. */
+    /** Returns the time of the last contact, or 0 if there was none. */
     long lastHeard(NodeId member) {
         return Math.max(
                 transport.lastHeard(member),
                 seen.getOrDefault(member, Seen.NOTHING).answered());
     }
 
-    /** Whether the process there has ended, or has taken leave: it is not only slow, or behind a firewall. */
+    /** Returns whether the member's process has exited or shut down, as opposed to being slow or behind a firewall. */
     boolean gone(NodeId member) {
         return lastGone(member) != 0 || hasLeft(member, members.epoch(member));
     }
 
-    /** When the process there was last found to have ended; 0 when it lives, as far as is known. */
+    /** Returns when the member's process was last found to have exited, or 0 if it is presumed alive. */
     long lastGone(NodeId member) {
         long gone = seen.getOrDefault(member, Seen.NOTHING).gone();
         return gone > transport.lastHeard(member) ? gone : 0;
     }
 
-    /** Whether the member itself has said that this epoch of it is over. */
+    /** Returns whether the member itself has announced the end of this epoch. */
     boolean hasLeft(NodeId member, long epoch) {
         return epoch != 0 && seen.getOrDefault(member, Seen.NOTHING).left() == epoch;
     }

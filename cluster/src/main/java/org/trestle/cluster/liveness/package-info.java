@@ -1,7 +1,7 @@
 /**
- * Who is alive, and whether this node may speak: pings between all members, the lease by which a node that lost its
- * quorum fences itself, the leader's verdict that a node is lost, and how far each member has applied the log. Imports
- * `api`, `log`, `transport` and `time`.
+ * Failure detection and fencing: pings between all members, the lease after which a node without quorum fences itself,
+ * the leader's decision that a node is lost, and each member's applied index. Imports `api`, `log`, `transport` and
+ * `time`.
  */
 @NullMarked
 package org.trestle.cluster.liveness;

@@ -7,14 +7,17 @@ import java.util.function.Consumer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** What a node tells the others before it stops because its disk is full: they could not see why it is gone. */
+/**
+ * Notifies the other members before this node stops because its disk is full. They could not determine that cause
+ * themselves.
+ */
 public final class LastWord {
     private static final String SUBJECT = "disk-full";
     private static final Duration PATIENCE = Duration.ofMillis(100);
 
     private LastWord() {}
 
-    /** Runs {@code then} when all have heard, or soon in any case. */
+    /** Sends the notice and runs {@code then} when all members have responded or a short timeout has passed. */
     public static void say(PeerTransport transport, Collection<NodeId> members, Runnable then) {
         CompletableFuture<?>[] heard = members.stream()
                 .filter(member -> !member.equals(transport.self()))

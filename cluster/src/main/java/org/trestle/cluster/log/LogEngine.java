@@ -6,21 +6,27 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Opens logs: the one type that an engine shows. */
+/** Opens replicated logs. This is the only public type of a log implementation. */
 public interface LogEngine {
 
     /** How a log starts. */
     enum Start {
-        /** A new log with this node as its only member; with a log in the directory: the same as {@link #RESUME}. */
+        /**
+         * Creates a log with this node as its only member. If the directory has a log, this is the same as
+         * {@link #RESUME}.
+         */
         BOOTSTRAP,
-        /** An empty log that waits for {@link ReplicatedLog#join}; with a log in the directory: the same as RESUME. */
+        /**
+         * Creates an empty log that waits for {@link ReplicatedLog#join}. If the directory has a log, this is the same
+         * as RESUME.
+         */
         JOIN,
-        /** The log in the directory, which must be there. */
+        /** Opens the existing log in the directory. */
         RESUME,
         /**
-         * The log in the directory, with this node as its only member from now on: all that is in it counts, also what no
-         * quorum has confirmed. For a copy of the log of a node whose cluster is lost, and never for a log that others have
-         * too.
+         * Opens the existing log with this node as its only member and commits all its entries, including those that no
+         * quorum confirmed. Use it only on a copy of the log of a node whose cluster is lost, never on a log that other
+         * nodes share.
          */
         ALONE
     }

@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What the engine knows at this moment.
+ * The current status of the log.
  *
- * @param quorumHeard {@link org.trestle.cluster.time.Timers#nanos} of the last moment at which this node is known to have
- *     been in touch with a quorum (as leader: acknowledged by one; as follower: heard a leader that had one)
- * @param handedOver the last term in which this node led and gave leadership away; 0 when it never did
+ * @param quorumHeard the {@link org.trestle.cluster.time.Timers#nanos} of this node's last known quorum contact: a
+ *     leader was acknowledged by a quorum, or a follower heard from a leader that had one
+ * @param handedOver the last term in which this node transferred leadership, or 0 if it never did
  */
 public record LogStatus(
         boolean leading,
@@ -21,14 +21,14 @@ public record LogStatus(
         List<Member> members,
         long handedOver) {
 
-    /** A member of the log's own configuration. */
+    /** A member of the Raft configuration. */
     public record Member(NodeId id, boolean voting) {}
 
     public LogStatus {
         members = List.copyOf(members);
     }
 
-    /** Of a node that has given nothing away. */
+    /** Creates the status of a node that has never transferred leadership. */
     public LogStatus(
             boolean leading,
             long term,

@@ -3,25 +3,26 @@ package org.trestle.cluster.log;
 import java.time.Duration;
 
 /**
- * Timing and limits of the log. The defaults suit a LAN; wider networks raise election and heartbeat together.
+ * Timeouts and limits of the log. The defaults suit a LAN; on slower networks, raise election and heartbeat together.
  *
- * @param election a follower that hears nothing for one to two of these calls an election
- * @param heartbeat how often a new leader is heard, until {@link #silence} counts
- * @param request how long one message may stay unanswered
- * @param submit how long a command may take before its caller is told that the cluster is unavailable
- * @param pending how many bytes of commands may wait on one node; beyond that, submitting fails at once
- * @param rest how much longer than {@link #silence} a leader says nothing while nobody is served
+ * @param election the election timeout; a follower starts an election after one to two times this long without a
+ *     message
+ * @param heartbeat the heartbeat interval of a new leader, until {@link #silence} applies
+ * @param request the timeout of one request
+ * @param submit how long a command may take before it fails because the cluster is unavailable
+ * @param pending the maximum bytes of queued commands on one node; further commands fail immediately
+ * @param rest the delay added to {@link #silence} while no client is connected
  */
 public record LogTuning(
         Duration election, Duration heartbeat, Duration request, Duration submit, long pending, Duration rest) {
 
-    /** What waits is in memory: a sixteenth of it at most. */
+    /** Queued commands may use at most a sixteenth of the heap. */
     private static final long PENDING = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
 
     public static final LogTuning LAN = new LogTuning(
             Duration.ofMillis(300), Duration.ofMillis(25), Duration.ofMillis(500), Duration.ofSeconds(5), PENDING);
 
-    /** Heartbeats are as frequent when nobody is served. */
+    /** Creates a tuning that does not slow heartbeats down in an idle cluster. */
     public LogTuning(Duration election, Duration heartbeat, Duration request, Duration submit, long pending) {
         this(election, heartbeat, request, submit, pending, Duration.ZERO);
     }
@@ -32,14 +33,17 @@ public record LogTuning(
         }
     }
 
-    /** How long a leader that has nothing to say is silent: a follower misses three of its heartbeats before it calls an election. */
+    /**
+     * Returns the heartbeat interval when there are no entries to replicate. A follower misses three heartbeats before
+     * it starts an election.
+     */
     public Duration silence() {
         return election.dividedBy(3);
     }
 
     /**
-     * The same for nodes that fence themselves after {@code lease}: while nobody is served heartbeats are rarer. A follower knows of a
-     * quorum what the leader knew a heartbeat ago, so two of them have to fit into half of that.
+     * Returns this tuning with the longest idle delay that is safe for {@code lease}. A follower's knowledge of the
+     * quorum is one heartbeat old, so two heartbeat intervals must fit into half of the lease.
      */
     public LogTuning within(Duration lease) {
         Duration most = lease.dividedBy(4).minus(silence());
@@ -47,7 +51,7 @@ public record LogTuning(
         return new LogTuning(election, heartbeat, request, submit, pending, longer);
     }
 
-    /** After so long without a heartbeat the next one is overdue. */
+    /** Returns the time after which the next heartbeat is overdue. */
     public Duration brief() {
         return election.dividedBy(2);
     }

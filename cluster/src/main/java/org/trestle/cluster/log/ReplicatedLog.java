@@ -6,12 +6,12 @@ import java.util.function.Consumer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 
-/** One node's end of the replicated log. Any thread. */
+/** One node's access to the replicated log. Thread-safe. */
 public interface ReplicatedLog {
 
     /**
-     * Commits one command. Completes, with the machine's result, after a quorum has it on disk and this node has applied
-     * it; each command takes effect at most once however often it is sent underneath. Fails with
+     * Commits one command. Completes with the state machine's result after a quorum has the command on disk and this
+     * node has applied it. A command takes effect at most once, despite internal retries. Fails with
      * {@link org.trestle.cluster.api.ClusterUnavailableException}.
      */
     CompletionStage<byte[]> submit(byte[] command);
@@ -24,33 +24,45 @@ public interface ReplicatedLog {
         return submit(command);
     }
 
-    /** Runs {@code submitting}, whose commands travel together where they can. What others submit may wait for its end. */
+    /**
+     * Runs {@code submitting} and batches its commands where possible. Commands from other threads may be delayed until
+     * it returns.
+     */
     default void together(Runnable submitting) {
         submitting.run();
     }
 
-    /** Completes with an index, not below what was committed anywhere before the call, that this node has applied. */
+    /** Completes with a locally applied index that covers everything committed anywhere before the call. */
     CompletionStage<Long> barrier();
 
     LogStatus status();
 
-    /** Told after every change of leader, term or membership, and after every applied batch; must not block. */
+    /**
+     * Registers a listener for every change of leader, term or membership, and for every applied batch. It must not
+     * block.
+     */
     Subscription onChange(Consumer<LogStatus> listener);
 
-    /** Adds this node (opened with {@code join}) to the log of {@code seeds}; completes when it votes. Repeatable. */
+    /**
+     * Adds this node, which was opened for joining, to the cluster of {@code seeds}. Completes when it is a voter.
+     * Idempotent.
+     */
     CompletionStage<Void> join(java.util.Collection<NodeId> seeds);
 
-    /** Takes a member out of the configuration, itself or another; completes when committed. Repeatable. */
+    /** Removes this node or another member from the configuration. Completes when that is committed. Idempotent. */
     CompletionStage<Void> remove(NodeId member);
 
-    /** Hands leadership to another up-to-date member, if this node leads; completes when it no longer does. */
+    /**
+     * If this node is the leader, transfers leadership to an up-to-date member. Completes when it is no longer the
+     * leader.
+     */
     CompletionStage<Void> handOver();
 
-    /** Hands leadership over, and leaves it to the others while {@code on}; this node leads only when nobody else can. */
+    /** Transfers leadership. While {@code on} is true, this node becomes leader only if no other node can. */
     default CompletionStage<Void> standAside(boolean on) {
         return on ? handOver() : CompletableFuture.completedFuture(null);
     }
 
-    /** Stops, with everything acknowledged on disk. */
+    /** Stops the log. All acknowledged entries are on disk afterwards. */
     CompletionStage<Void> close();
 }

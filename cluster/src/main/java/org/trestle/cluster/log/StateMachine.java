@@ -7,35 +7,38 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * The deterministic machine behind the log: the same commands in the same order give the same state and the same results
- * on every node. Called by one thread at a time; reads no clock, no randomness, no environment.
+ * A deterministic state machine: the same commands in the same order produce the same state and results on every node.
+ * It is called by one thread at a time and must not use clocks, randomness or the environment.
  */
 public interface StateMachine {
 
-    /** The state at one moment. Written on any thread, while further commands are applied. */
+    /** A point-in-time view of the state. It can be written on any thread while further commands are applied. */
     @FunctionalInterface
     interface Image {
         void write(DataOutput out) throws IOException;
     }
 
-    /** Applies the command at {@code index}; the result goes to whoever submitted it. Never throws for bad input. */
+    /** Applies the command at {@code index} and returns the result for its submitter. Never throws for bad input. */
     byte[] apply(long index, byte[] command);
 
     /**
-     * Whether nobody is served just now, by any node: then members say less often that they are there, and the loss of one that ends
-     * without a word is noticed a little later. Any thread.
+     * Returns whether no client is connected to any node. Members then send fewer heartbeats, so a silent failure is
+     * detected slightly later. Thread-safe.
      */
     default boolean isAtRest() {
         return false;
     }
 
-    /** The commands that the log had brought together are all applied, or a snapshot is. */
+    /** Called after a whole batch of commands or a snapshot has been applied. */
     default void settled() {}
 
     /** Writes the whole state. */
     void snapshot(DataOutput out) throws IOException;
 
-    /** The state as it is now. Commands wait meanwhile, so a big machine keeps a view here instead of a copy. */
+    /**
+     * Captures the current state. No commands are applied meanwhile, so a large state machine should return a view
+     * instead of a copy.
+     */
     default Image image() throws IOException {
         ByteArrayOutputStream copy = new ByteArrayOutputStream();
         snapshot(new DataOutputStream(copy));
@@ -43,8 +46,8 @@ public interface StateMachine {
     }
 
     /**
-     * Replaces the whole state by a snapshot taken after {@code index}. Reads to the end before it changes anything: the last
-     * byte is only given out when the checksum is right.
+     * Replaces the state with a snapshot taken after {@code index}. It must read to the end before changing anything,
+     * because the checksum is verified only with the last byte.
      */
     void restore(long index, DataInput in) throws IOException;
 }

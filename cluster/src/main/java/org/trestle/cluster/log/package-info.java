@@ -1,6 +1,7 @@
 /**
- * The port of the replicated log: one totally ordered sequence of commands, applied by one deterministic machine on
- * every node. Engines implement it (`raft`, and the one in memory for tests); imports `api`, `transport` and `time`.
+ * The interface of the replicated log: a totally ordered sequence of commands that a deterministic state machine
+ * applies on every node. It is implemented by `raft` and by an in-memory engine for tests. Imports `api`, `transport`
+ * and `time`.
  */
 @NullMarked
 package org.trestle.cluster.log;

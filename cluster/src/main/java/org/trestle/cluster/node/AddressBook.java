@@ -18,9 +18,9 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 
 /**
- * Names and addresses of the members. Who is a member is the log's word alone; what a member is called, and where it is,
- * is what it said when it was admitted or when it moved, until it has said so in the log; else what the log has; else what
- * the file beside the log has.
+ * The names and addresses of the members. Only the Raft configuration determines membership. A member's name and
+ * addresses come from the first of these sources: what it reported when it was admitted or moved, until it announces
+ * itself in the log; its announcement in the log; the file beside the log.
  */
 final class AddressBook {
     private final NodeId self;
@@ -35,7 +35,7 @@ final class AddressBook {
         filed.forEach(member -> this.filed.put(member.id(), member));
     }
 
-    /** What is known of a node; null when nothing is. */
+    /** Returns the node's name and addresses, or null if they are unknown. */
     Hello.@Nullable Member find(NodeId node) {
         for (MembershipRows.Joining joining : MembershipRows.joining(tables)) {
             if (joining.id().equals(node)) {
@@ -49,7 +49,9 @@ final class AddressBook {
         return filed.get(node);
     }
 
-    /** Those to talk to and to listen to: the members, those on their way in, and, until this node votes, its seeds. */
+    /**
+     * Returns the nodes to communicate with: the members, the joining nodes and, until this node is a voter, its seeds.
+     */
     List<Hello.Member> contacts(LogStatus status) {
         Set<NodeId> ids = new LinkedHashSet<>();
         boolean votes = false;
@@ -71,7 +73,7 @@ final class AddressBook {
         return contacts;
     }
 
-    /** The contacts as the transport wants them. */
+    /** Converts the contacts to the transport's address book. */
     Map<NodeId, NodeAddress> addresses(List<Hello.Member> contacts) {
         Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
         for (Hello.Member member : contacts) {

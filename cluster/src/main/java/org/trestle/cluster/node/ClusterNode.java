@@ -39,8 +39,8 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
- * One node of a cluster, running. It stays the same object while the node joins or leaves a cluster: its tables,
- * directory and bus then speak for the new cluster, and those who listen are told the differences.
+ * A running cluster node. The object survives joining or leaving a cluster: its tables, directory and bus then
+ * represent the new cluster, and listeners are notified of the differences.
  */
 public final class ClusterNode implements Cluster, Membership {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -48,7 +48,7 @@ public final class ClusterNode implements Cluster, Membership {
     /** How long opening a stand-alone node waits for it to serve. */
     private static final Duration ALONE = Duration.ofSeconds(5);
 
-    /** How often a node that serves nobody asks whether it still belongs to its cluster. */
+    /** The interval at which a node that is not serving checks whether it is still a member. */
     private static final Duration STANDING = Duration.ofSeconds(2);
 
     private final Parts parts;
@@ -67,11 +67,12 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     /**
-     * Opens the node in its data directory: a new one becomes a stand-alone node, which is a cluster of one; one that was
-     * stopped in the middle of joining or leaving goes on, or goes back, and says which. Fails with a
-     * {@link LogException} that names what cannot be used.
+     * Opens the node in its data directory. A new node becomes stand-alone, which is a cluster of one. A node that
+     * stopped while joining or leaving either continues or rolls back, and logs which. Fails with a
+     * {@link LogException} that names the problem.
      *
-     * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own threads
+     * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own
+     *     threads
      * @param loop the one of them that notifies listeners; preferably the one that runs {@code timers}
      */
     public static CompletionStage<ClusterNode> open(
@@ -145,7 +146,7 @@ public final class ClusterNode implements Cluster, Membership {
         return host.serving(ALONE).handle((serves, late) -> this).thenCombine(resumed, (node, done) -> node);
     }
 
-    /** Puts the authority that this node founded into the log, where it outlives this node. */
+    /** Stores the CA that this node created in the replicated state, so that it survives this node. */
     private void keepAuthority() {
         if (!parts.places().founding()) {
             return;
@@ -164,7 +165,7 @@ public final class ClusterNode implements Cluster, Membership {
                             },
                             parts.files());
         } catch (IOException unreadable) {
-            LOG.error("the cluster's authority cannot be read: {}", unreadable.getMessage());
+            LOG.error("cannot read the cluster's CA: {}", unreadable.getMessage());
         }
     }
 
@@ -172,7 +173,7 @@ public final class ClusterNode implements Cluster, Membership {
         try {
             parts.places().founded();
         } catch (IOException failure) {
-            LOG.warn("a file of the first start stays: {}", failure.getMessage());
+            LOG.warn("cannot delete a file left from the first start: {}", failure.getMessage());
         }
     }
 
@@ -300,14 +301,14 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     /**
-     * The certificate of this node's services ({@code xmpp certs}), asked each time: a trust bundle made of those, as the
-     * older product wants it, lets nodes join without a token.
+     * Sets the supplier of this node's service certificate ({@code xmpp certs}), which is queried at each use. As in
+     * the older product, a trust bundle of such certificates lets nodes join without a token.
      */
     public void services(Supplier<@Nullable TlsCredential> certificate) {
         host.services(certificate);
     }
 
-    /** Stops this node in good order: it serves no more, and everything acknowledged is on disk. */
+    /** Stops this node gracefully. It no longer serves, and all acknowledged data is on disk. */
     public CompletionStage<Void> close() {
         closed = true;
         return host.stop().whenComplete((done, failure) -> {

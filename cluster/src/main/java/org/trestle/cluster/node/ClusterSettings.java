@@ -7,15 +7,16 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.log.LogTuning;
 
 /**
- * What a node is told about its place in the cluster.
+ * A node's cluster settings.
  *
- * @param data the node's data directory, locked by the caller; this part owns {@code cluster*} and {@code join} in it
- * @param name what people call this node
- * @param bind where the cluster port listens
- * @param cluster where other members reach the cluster port
- * @param client where clients reach this node, as {@code xmpp cluster status} prints it
- * @param tuning timing of the log
- * @param lease how long without a quorum before the node fences itself; also the age at which a peer counts as down
+ * @param data the node's data directory, locked by the caller; this module owns {@code cluster*} and {@code join} in it
+ * @param name the node's name for operators
+ * @param bind the listen address of the cluster port
+ * @param cluster the address at which other members reach the cluster port
+ * @param client the address at which clients reach this node, as {@code xmpp cluster status} prints it
+ * @param tuning the timing of the log
+ * @param lease how long the node serves without quorum before it fences itself; also the silence after which a peer
+ *     counts as down
  */
 public record ClusterSettings(
         Path data,
@@ -26,10 +27,10 @@ public record ClusterSettings(
         LogTuning tuning,
         Duration lease) {
 
-    /** The cluster port that nodes use unless they are told otherwise. */
+    /** The default cluster port. */
     public static final int PORT = 5290;
 
-    /** The lease that the architecture promises. */
+    /** The default lease, on which the documented failover times are based. */
     public static final Duration LEASE = Duration.ofSeconds(2);
 
     public ClusterSettings {
@@ -42,7 +43,7 @@ public record ClusterSettings(
         tuning = tuning.within(lease);
     }
 
-    /** Defaults for everything but the place. */
+    /** Creates settings with the default tuning and lease. */
     public static ClusterSettings of(
             Path data, String name, InetSocketAddress bind, NodeAddress cluster, NodeAddress client) {
         return new ClusterSettings(data, name, bind, cluster, client, LogTuning.LAN, LEASE);

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.time.Timers;
 
-/** When this node saw the leader change. Written on the log's thread. */
+/** Tracks the leader changes that this node observes. Written on the log's thread. */
 final class LeaderWatch {
     private final Timers timers;
     private final NodeId self;
@@ -20,7 +20,7 @@ final class LeaderWatch {
     private final Consumer<Election> told;
     private volatile Seen seen = new Seen(null, 0, 0, null);
 
-    /** When the leader was last known to lead, while there is none; 0 while there is one. */
+    /** While there is no leader, the last time at which the previous one was known to lead; otherwise 0. */
     private long left;
 
     private record Seen(
@@ -29,7 +29,7 @@ final class LeaderWatch {
             long nanos,
             @Nullable Instant at) {}
 
-    /** @param stoodStill whether this process has stood still lately */
+    /** @param stoodStill whether this process was paused recently */
     LeaderWatch(Timers timers, NodeId self, BooleanSupplier stoodStill, Consumer<Election> told) {
         this.timers = timers;
         this.self = self;
@@ -37,14 +37,14 @@ final class LeaderWatch {
         this.told = told;
     }
 
-    /** @param sinceHeard how long ago a member was heard, or null */
+    /** @param sinceHeard returns the time since the last contact with a member, or null */
     void see(LogStatus status, Function<NodeId, @Nullable Duration> sinceHeard) {
         Seen before = seen;
         NodeId leader = status.leader();
         NodeId former = before.leader();
         boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
         if (same) {
-            left = 0; // it was only asked whether it still leads
+            left = 0; // the same leader was only in doubt for a moment
             return;
         }
         if (former != null && left == 0) {

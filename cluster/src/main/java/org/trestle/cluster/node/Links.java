@@ -9,10 +9,10 @@ import org.trestle.cluster.membership.Trust;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TransportIdentity;
 
-/** Where a node's transport comes from: the network, or a test's imitation of it. */
+/** Creates a node's transport, on the real network or on a simulated one in tests. */
 interface Links extends AutoCloseable {
 
-    /** A transport that listens, and how to end it. */
+    /** A listening transport that can be closed. */
     interface Link {
         PeerTransport transport();
 
@@ -20,22 +20,22 @@ interface Links extends AutoCloseable {
         CompletionStage<Void> close();
     }
 
-    /** Answers guests. */
+    /** Handles the requests of joining nodes. */
     interface Reception {
-        /** What guests may ask about. */
+        /** Returns the subjects that joining nodes may use. */
         List<String> subjects();
 
-        /** Whether anybody is expected, so that guests are listened to at all; asked at each connection. */
+        /** Returns whether joining nodes are expected and therefore admitted. Called for each connection. */
         boolean open();
 
-        /** The bundle whose holders may come without an invitation. */
+        /** Returns the bundle whose certificate holders may join without an invitation. */
         Trust trust();
 
         /**
-         * Answers.
+         * Handles one request.
          *
-         * @param binding the SHA-256 of the certificate that was shown to the guest
-         * @param trusted whether the guest showed a certificate of the bundle
+         * @param binding the SHA-256 of the certificate that was presented to the joining node
+         * @param trusted whether the joining node presented a certificate from the bundle
          */
         CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted);
     }
@@ -43,7 +43,7 @@ interface Links extends AutoCloseable {
     /** Listens; fails with a message that names the address when that is not possible. */
     CompletionStage<Link> listen(TransportIdentity identity, InetSocketAddress bind, Reception reception);
 
-    /** How this node asks as a guest. */
+    /** Returns the client with which this node sends requests while it is joining. */
     MemberQueries guests();
 
     /** The event loop of the control plane, which must not run client work. */

@@ -10,7 +10,7 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
-/** The bus of whichever membership the node is in; between two memberships nobody can be reached. */
+/** Delegates to the bus of the node's current membership. Between two memberships, all nodes are unreachable. */
 final class LiveBus implements NodeBus {
     private volatile @Nullable NodeBus current;
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> receiver;

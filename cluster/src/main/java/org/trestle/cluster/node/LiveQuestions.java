@@ -12,9 +12,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Questions;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Questions over the links of whichever life the node is in; between two lives nobody can be asked. */
+/** Sends RPCs over the transport of the node's current membership. Between two memberships, all calls fail. */
 final class LiveQuestions implements Questions {
-    /** What the rest of the node asks about, apart from what the cluster says to itself. */
+    /** Separates the subjects of the rest of the node from the cluster's internal subjects. */
     private static final String PREFIX = "node-";
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);

@@ -37,12 +37,14 @@ import org.trestle.cluster.state.NodeListener;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** This node as a member of one cluster: what runs under one identity, from the opening of its log to the closing. */
+/**
+ * This node as a member of one cluster: everything that runs under one identity, from opening its log to closing it.
+ */
 final class LocalMember {
-    /** By the name that operators know from the log. */
+    /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.node.Life");
 
-    /** A node that does not answer holds up nobody's stop. */
+    /** Limits how long an unresponsive peer can delay this node's shutdown. */
     private static final Duration PARTING = Duration.ofSeconds(1);
 
     private final Parts parts;
@@ -137,7 +139,7 @@ final class LocalMember {
         refresh();
     }
 
-    /** Opens what lies in the present directory. */
+    /** Opens the membership stored in the current directory. */
     static CompletionStage<LocalMember> open(Parts parts, JoinRequests requests, LogEngine.Start how) {
         Places places = parts.places();
         NodeIdentity identity;
@@ -179,7 +181,7 @@ final class LocalMember {
                 });
     }
 
-    /** After every applied batch: must cost nothing when no member came or went. */
+    /** Runs after every applied batch, so it must be cheap if the members have not changed. */
     private void changed(LogStatus status) {
         leaders.see(status, liveness::sinceHeard);
         alarm.look();
@@ -195,7 +197,10 @@ final class LocalMember {
         }
     }
 
-    /** Keeps the transport's book and the file beside the log in step with the members. Runs on the control loop, because elections need the addresses. */
+    /**
+     * Updates the transport's address book and the members file. Runs on the control loop, because elections need the
+     * addresses.
+     */
     private void refreshNow() {
         refreshing.set(false);
         LogStatus status = log.status();
@@ -212,7 +217,7 @@ final class LocalMember {
 
     private void file(List<Hello.Member> contacts) {
         if (closed) {
-            return; // the directory may be another membership's by now
+            return; // the directory may belong to another membership by now
         }
         try {
             Book.write(parts.places().present, contacts);
@@ -229,7 +234,7 @@ final class LocalMember {
         return CertificateFingerprint.of(identity.authorities().get(0));
     }
 
-    /** What this node shows its peers. */
+    /** Returns the credential that this node presents to its peers. */
     TlsCredential credential() {
         List<X509Certificate> chain = new ArrayList<>(List.of(identity.certificate()));
         chain.addAll(identity.authorities());
@@ -248,7 +253,7 @@ final class LocalMember {
         return liveness;
     }
 
-    /** Whether the others may look for this node where it is not. */
+    /** Returns whether the other members may have an outdated name or address for this node. */
     boolean moved(Hello.Member now) {
         Hello.@Nullable Member known = book.find(identity.node());
         return known != null && !known.equals(now);
@@ -259,7 +264,7 @@ final class LocalMember {
         return joining;
     }
 
-    /** Why this node and its cluster do not take each other as they are; empty when they do. */
+    /** Returns why this node and its cluster reject each other, or an empty string if they do not. */
     String complaint() {
         String clock = link.transport().complaint();
         return clock == null ? announcer.complaint() : clock;
@@ -273,7 +278,7 @@ final class LocalMember {
         return book;
     }
 
-    /** Lets others have what was sent to them, fences, then stops; the state is empty afterwards. */
+    /** Waits for frames in flight to be acknowledged, fences the node, and stops it. The state is empty afterwards. */
     CompletionStage<Void> close() {
         closed = true;
         return bus.settled(PARTING).thenComposeAsync(settled -> stop(), parts.loop());
@@ -284,7 +289,7 @@ final class LocalMember {
         parts.loop().execute(() -> parts.serving().set(false));
         liveness.close();
         parts.questions().follow(null);
-        // What the log could not take any more is kept by the bus, which therefore ends after it.
+        // The bus holds the stanzas that the log could no longer accept, so it is closed after the log.
         return log.close()
                 .handle((closed, failure) -> bus.close(held, parts.files()))
                 .thenCompose(stage -> stage)
@@ -296,7 +301,7 @@ final class LocalMember {
                 .thenRun(() -> parts.state().reset());
     }
 
-    /** Hands the guests' questions to those who answer them. */
+    /** Dispatches the requests of joining nodes. */
     private record GuestQuestions(JoinRequests requests, Trust trust) implements Links.Reception {
         @Override
         public List<String> subjects() {

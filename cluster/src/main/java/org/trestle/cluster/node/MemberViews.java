@@ -9,7 +9,7 @@ import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ClusterState;
 
-/** The members are the log's; their epochs are the state's. */
+/** Combines the members from the Raft configuration with their epochs from the state machine. */
 record MemberViews(NodeId self, ReplicatedLog log, ClusterState state) implements MemberView {
 
     @Override

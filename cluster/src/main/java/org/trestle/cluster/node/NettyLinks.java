@@ -23,7 +23,7 @@ import org.trestle.cluster.transport.TlsCredential;
 import org.trestle.cluster.transport.TransportIdentity;
 import org.trestle.cluster.transport.TransportLimits;
 
-/** The network. */
+/** Creates transports on the real network. */
 final class NettyLinks implements Links {
     private static final Duration GUEST_ANSWER = Duration.ofSeconds(20);
 

@@ -16,7 +16,7 @@ import org.trestle.cluster.liveness.LivenessCommands;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.StateNodes;
 
-/** Announces this node with the name and addresses that its settings have now, and how much state it bears. */
+/** Announces this node with its currently configured name and addresses, and records its state limit. */
 final class NodeAnnouncer implements LivenessCommands {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAnnouncer.class);
 
@@ -31,7 +31,7 @@ final class NodeAnnouncer implements LivenessCommands {
 
     private volatile String complaint = "";
 
-    /** {@code memory}: what is to be written before this node counts as up; null when nothing is. */
+    /** {@code memory} supplies the change to commit before this node counts as up, or null if there is none. */
     NodeAnnouncer(
             StateNodes nodes, Tables tables, Supplier<@Nullable Change> memory, IntSupplier level, MemberRecord self) {
         this.level = level;
@@ -60,7 +60,7 @@ final class NodeAnnouncer implements LivenessCommands {
             };
             if (!words.equals(complaint)) {
                 complaint = words;
-                LOG.warn("the cluster does not take this node as it is: {}", words);
+                LOG.warn("the cluster rejected this node's announcement: {}", words);
             }
             return CompletableFuture.failedFuture(new ClusterUnavailableException(words));
         });

@@ -44,7 +44,10 @@ import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** The node as its procedures see it: one membership at a time, and what outlives them. */
+/**
+ * The node as seen by the membership procedures. It holds one membership at a time, and the components that outlive
+ * memberships.
+ */
 final class NodeHost implements Host {
     private static final Duration ANSWER = Duration.ofSeconds(10);
 
@@ -287,7 +290,9 @@ final class NodeHost implements Host {
         return others;
     }
 
-    /** Tells the others where this node is, when that is not where they look for it; completes also when nobody hears. */
+    /**
+     * Sends this node's new address to the other members if theirs is outdated. Completes even if none is reachable.
+     */
     CompletionStage<Void> sayWhere() {
         LocalMember now = present;
         Hello.Member me = new Hello.Member(self(), name(), cluster(), client());
@@ -295,14 +300,14 @@ final class NodeHost implements Host {
             return CompletableFuture.completedFuture(null);
         }
         CompletionStage<byte[]> said =
-                CompletableFuture.failedFuture(new ClusterUnavailableException("nobody to tell"));
+                CompletableFuture.failedFuture(new ClusterUnavailableException("no other member to notify"));
         for (NodeId other : others()) {
             said = said.exceptionallyCompose(failure -> ask(other, JoinRequests.MOVED, JoinRequests.moved(me)));
         }
         return said.handle((heard, failure) -> null);
     }
 
-    /** This node serves, so the log has its addresses: what was said beside the log is done with. */
+    /** Deletes this node's provisional address rows. Once it serves, its announcement in the log has the addresses. */
     void settled() {
         Change done = MembershipRows.settled(tables(), self());
         if (!done.ops().isEmpty()) {

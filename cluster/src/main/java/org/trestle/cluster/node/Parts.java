@@ -13,10 +13,10 @@ import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.time.Timers;
 
 /**
- * What outlives a node's single memberships.
+ * The components that outlive a node's individual memberships.
  *
- * @param loop where decisions about this node are made, one at a time
- * @param files where files are read and written, one task at a time
+ * @param loop the serial executor for decisions about this node
+ * @param files the serial executor for file I/O
  */
 record Parts(
         ClusterSettings settings,

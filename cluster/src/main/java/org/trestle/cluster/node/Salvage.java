@@ -14,10 +14,10 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.membership.Places;
 
 /**
- * Reads the log of a node that has lost its cluster into the node's state, without the others. A node that has started
- * without them knows no more than its last snapshot, and one that has lost them may hold acknowledged entries of which it was
- * not told that they count: so all that is in the log counts here. What is read is a copy, which talks to nobody: should the
- * others be alive after all, they notice nothing.
+ * Rebuilds the state from the log of a node that has lost its cluster. A node that starts without quorum has applied
+ * only its last snapshot, and one that lost quorum may hold acknowledged entries that it does not know are committed.
+ * Therefore every entry in the log is applied. This works on a copy without network access, so other nodes that are
+ * still alive are unaffected.
  */
 final class Salvage {
     private final Parts parts;
@@ -29,7 +29,7 @@ final class Salvage {
         this.self = self;
     }
 
-    /** On the thread for files. */
+    /** Must run on the file executor. */
     CompletionStage<Void> read() {
         Places places = parts.places();
         try {
@@ -64,7 +64,7 @@ final class Salvage {
         }
     }
 
-    /** The state is empty afterwards, and the copy gone with the next start at the latest. */
+    /** Empties the state. The copy is deleted at the next start at the latest. */
     CompletionStage<Void> close() {
         ReplicatedLog reading = log;
         CompletionStage<Void> closed = reading == null ? CompletableFuture.completedFuture(null) : reading.close();

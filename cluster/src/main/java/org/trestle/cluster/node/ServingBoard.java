@@ -6,7 +6,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.Subscription;
 
-/** Whether this node serves, over all its memberships: each change is told once, in order, on one loop. */
+/**
+ * Tracks whether this node serves, across all its memberships. Listeners receive each change once, in order, on one
+ * loop.
+ */
 final class ServingBoard {
     private final Executor loop;
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
@@ -20,7 +23,7 @@ final class ServingBoard {
         return serving;
     }
 
-    /** On the loop only. */
+    /** Must be called on the loop. */
     void set(boolean may) {
         if (may != serving) {
             serving = may;

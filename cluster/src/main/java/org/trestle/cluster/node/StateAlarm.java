@@ -5,7 +5,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.StateUse;
 
-/** Says in the log when the replicated state is nearly full, once, and when there is room again. One thread. */
+/** Logs once when the replicated state is nearly full, and again when it has room. Single-threaded. */
 final class StateAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(StateAlarm.class);
 
@@ -16,7 +16,7 @@ final class StateAlarm {
         this.state = state;
     }
 
-    /** After every applied batch. */
+    /** Called after every applied batch. */
     void look() {
         StateUse use = state.get();
         if (use.alarm() == raised) {
@@ -25,8 +25,9 @@ final class StateAlarm {
         raised = use.alarm();
         if (raised) {
             LOG.warn(
-                    "the replicated state is nearly full: {}. What would make it bigger is refused when it is: give all nodes "
-                            + "more memory (TRESTLE_JAVA_OPTS=-Xmx...) or remove what is not needed",
+                    "the replicated state is nearly full: {}. Once it is full, changes that add data are "
+                            + "refused; give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx...) or remove what is "
+                            + "not needed",
                     use.words());
         } else {
             LOG.info("there is room in the replicated state again: {}", use.words());

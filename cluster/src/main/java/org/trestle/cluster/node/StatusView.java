@@ -20,7 +20,7 @@ import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.membership.Hello;
 import org.trestle.cluster.membership.MembershipRows;
 
-/** What this node knows at this moment, told as it is, also when it has lost the others. */
+/** Builds the cluster status from this node's current knowledge, also when it has no quorum. */
 final class StatusView {
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
     private static final Comparator<Peer> BY_ADDRESS = Comparator.comparing((Peer peer) -> order(peer.client()))
@@ -69,7 +69,7 @@ final class StatusView {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
         if (!votes.getOrDefault(self, false)) {
-            // On its way in, or out: what it talks to is what it was told of.
+            // This node is joining or leaving, so list the contacts that it was given.
             present.book().contacts(log).forEach(contact -> votes.putIfAbsent(contact.id(), true));
             votes.putIfAbsent(self, false);
         }
@@ -96,7 +96,7 @@ final class StatusView {
         return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, heard);
     }
 
-    /** IPv4 addresses in the order of their numbers, before everything else in the order of its letters. */
+    /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */
     private static String order(NodeAddress address) {
         if (!IPV4.matcher(address.host()).matches()) {
             return "~" + address.host();

@@ -10,7 +10,7 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.NodeListener;
 
-/** Tells when members began and ceased to serve, and why, as this node sees it. */
+/** Reports when and why members start and stop serving, as this node observes it. */
 record Testimony(NodeId self, String name, ClusterState state, Liveness liveness, Witness witness)
         implements NodeListener {
 
@@ -23,7 +23,7 @@ record Testimony(NodeId self, String name, ClusterState state, Liveness liveness
     public void lost(MemberRecord member, long index) {
         NodeId node = member.id();
         long epoch = state.epochs().epoch(node);
-        if (!node.equals(self)) { // it knows better itself
+        if (!node.equals(self)) { // this node reports its own fencing, with a more precise reason
             witness.ended(node, member.name(), epoch, liveness.ending(node, epoch), silence(node));
         }
     }
@@ -43,7 +43,7 @@ record Testimony(NodeId self, String name, ClusterState state, Liveness liveness
         }
     }
 
-    /** This node itself. */
+    /** Reports that this node itself was fenced. */
     void serving(boolean now) {
         Liveness.@Nullable Fence fence = liveness.fence();
         if (!now && fence != null) {

@@ -15,13 +15,13 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** A network with nobody else in it. */
+/** A transport without any peers. */
 record Unplugged(NodeId self, EventExecutor loop) implements PeerTransport {
 
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
         return CompletableFuture.failedFuture(
-                new PeerException(PeerException.Kind.UNREACHABLE, "this log is read without the others"));
+                new PeerException(PeerException.Kind.UNREACHABLE, "this log is being read without network access"));
     }
 
     @Override

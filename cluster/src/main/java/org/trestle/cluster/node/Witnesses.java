@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Witness;
 
-/** Those who are told what happens, over all memberships of the node. Who comes later is told first how it is now. */
+/** The cluster listeners, which outlive the node's memberships. A new listener first receives the current state. */
 final class Witnesses implements Witness {
     private final List<Witness> all = new CopyOnWriteArrayList<>();
     private final Map<NodeId, Running> running = new ConcurrentHashMap<>();

@@ -1,6 +1,6 @@
 /**
- * One node of the cluster, assembled: identity, transport, log, state, liveness and bus, and the procedures that change
- * which cluster the node belongs to. Imports every other package of this module except engines, which are handed in.
+ * Assembles one cluster node from identity, transport, log, state, liveness and bus, and runs the procedures that
+ * change its membership. Imports every other package of this module except the log engines, which are passed in.
  */
 @NullMarked
 package org.trestle.cluster.node;

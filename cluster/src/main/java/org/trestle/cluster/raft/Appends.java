@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.cluster.time.Timers;
 
-/** Takes entries from the leader: past the guards, and onto the disk before they are acknowledged. On the Raft thread. */
+/**
+ * Handles append requests from the leader: checks them with the safety guards and flushes the entries before
+ * acknowledging them. Runs on the Raft thread.
+ */
 final class Appends {
     private final RaftContext raft;
     private final Guards guards;
@@ -24,7 +27,7 @@ final class Appends {
     private long saidTerm;
     private long said;
 
-    /** What entries pass on their way. */
+    /** The collaborators that take part in an append. */
     record Parts(
             RaftContext raft,
             Guards guards,
@@ -56,7 +59,7 @@ final class Appends {
         }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
-                readers.refresh(); // before anything is applied: that is a later task of this thread
+                readers.refresh(); // must precede the apply, which is a later task on this thread
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
                 clock.heardLeader(timers.nanos(), quorumAge);
@@ -76,9 +79,12 @@ final class Appends {
         }
     }
 
-    /** Atomix acknowledges entries before they are on disk, so a power failure could take them back. */
+    /**
+     * Flushes before acknowledging. Atomix alone acknowledges entries that are not on disk yet, so a power failure
+     * could lose them.
+     */
     private void keep(AppendRequest request, AppendResponse response) {
-        raft.getLogWriter().flush(); // the answer to a heartbeat tells of entries, too
+        raft.getLogWriter().flush(); // a heartbeat response also acknowledges entries
         if (!request.entries().isEmpty()) {
             mark(raft.getLogWriter().getLastIndex());
         }
@@ -87,7 +93,7 @@ final class Appends {
         apply();
     }
 
-    /** What is committed here has been flushed. */
+    /** Advances the sync mark to the commit index. Committed entries have always been flushed. */
     void markCommitted() {
         long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
         if (committed > synced.mark()) {
@@ -104,8 +110,8 @@ final class Appends {
     }
 
     /**
-     * The leader of {@code term} has said that {@code commit} is committed: applies as much of that as is known to be
-     * the same here, without waiting for the next heartbeat.
+     * Handles a commit index from the leader of {@code term}. Applies the entries that are known to match the leader's
+     * log, without waiting for the next heartbeat.
      */
     void advance(long term, long commit) {
         if (term >= saidTerm) {
@@ -115,7 +121,10 @@ final class Appends {
         }
     }
 
-    /** The leader's word may come before the entries. */
+    /**
+     * Applies up to the lower of the commit index and the match index, because the commit notification may arrive
+     * before the entries.
+     */
     private void apply() {
         if (saidTerm != matchedTerm || saidTerm != raft.getTerm() || raft.getRole() == RaftServer.Role.LEADER) {
             return;

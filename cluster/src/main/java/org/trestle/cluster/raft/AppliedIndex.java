@@ -5,7 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/** How far this node's machine has come in the Raft log, and who waits for it to come further. Any thread. */
+/**
+ * Tracks the Raft index that the local state machine has applied, and the tasks that wait for a later index.
+ * Thread-safe.
+ */
 final class AppliedIndex {
     private record Waiter(long index, Runnable task) {}
 
@@ -17,7 +20,10 @@ final class AppliedIndex {
         return index;
     }
 
-    /** Runs {@code task} once the machine has applied the entry at {@code wanted}: at once, or on the applying thread. */
+    /**
+     * Runs {@code task} once the entry at {@code wanted} is applied: immediately if it already is, otherwise on the
+     * apply thread.
+     */
     void await(long wanted, Runnable task) {
         synchronized (lock) {
             if (index < wanted) {

@@ -3,13 +3,14 @@ package org.trestle.cluster.raft;
 import java.time.Duration;
 
 /**
- * Whether this node is about to be stopped. It leads only when nobody else does: it leaves the first elections to the others, and
- * hands over when it has won one all the same. On the Raft thread; {@link #set} from any.
+ * Keeps a node that is about to stop from leading unless no other node can. The node leaves the first elections to the
+ * others, and transfers leadership if it wins one anyway. Runs on the Raft thread, except for {@link #set}, which is
+ * thread-safe.
  */
 final class Aside {
-    /** An election that begins so much later than the last one has nothing to do with it. */
+    /** A pre-vote that starts this long after the previous one belongs to a new election. */
     private static final long CALM = Duration.ofSeconds(2).toNanos();
-    /** Where nobody else can lead there is no use in trying all the time. */
+    /** Minimum interval between transfer attempts, which are futile if no other node can lead. */
     private static final long AGAIN = Duration.ofSeconds(10).toNanos();
 
     private final long left;
@@ -20,7 +21,7 @@ final class Aside {
     private boolean handed;
     private long handedAt;
 
-    /** {@code election}: the time-out after which followers call an election. */
+    /** @param election the election timeout */
     Aside(Duration election) {
         this.left = election.multipliedBy(4).toNanos();
     }
@@ -33,12 +34,12 @@ final class Aside {
         return on;
     }
 
-    /** There is a leader: whoever is asked for support from now on is asked for another election. */
+    /** Notes that a leader was elected, so the next pre-vote belongs to a new election. */
     void elected() {
         asked = false;
     }
 
-    /** Whether a request for support is not to be sent, because another node may ask for it, too. */
+    /** Returns whether to suppress a pre-vote request, so that another node can win the election. */
     boolean leavesIt(long now) {
         if (!asked || now - last > CALM) {
             began = now;
@@ -48,7 +49,7 @@ final class Aside {
         return on && now - began < left;
     }
 
-    /** Whether this node, which leads, is to hand over now. */
+    /** Returns whether this node, which is the leader, should transfer leadership now. */
     boolean handsOver(long now) {
         if (!on || (handed && now - handedAt < AGAIN)) {
             return false;

@@ -16,13 +16,13 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * The replicated log on Atomix Raft 3.1: entries and votes are on disk before they are acknowledged, records and
- * snapshots carry checksums, and old entries are replaced by snapshots every ten seconds or so.
+ * The replicated log implemented with Atomix Raft 3.1. Entries and votes are on disk before they are acknowledged,
+ * records and snapshots have checksums, and snapshots replace old entries about every ten seconds.
  */
 public final class AtomixEngine implements LogEngine {
     private final Options options;
 
-    /** For nodes. */
+    /** Creates the engine with the production options. */
     public AtomixEngine() {
         this(new Options(8 << 20, 640 << 10, Duration.ofSeconds(90), Halt.PROCESS, null));
     }
@@ -32,13 +32,13 @@ public final class AtomixEngine implements LogEngine {
     }
 
     /**
-     * What tests change.
+     * Options that tests override.
      *
-     * @param segmentBytes size of one file of the log
-     * @param entryBytes the greatest size of one entry
-     * @param session how long a node that is cut off keeps its Raft session
+     * @param segmentBytes the size of one log segment file
+     * @param entryBytes the maximum size of one entry
+     * @param session how long a partitioned node keeps its Raft session
      * @param halt stops the process
-     * @param usableSpace bytes that may still be written; null asks the file system
+     * @param usableSpace supplies the free disk space in bytes; if null, the file system is asked
      */
     record Options(
             int segmentBytes,

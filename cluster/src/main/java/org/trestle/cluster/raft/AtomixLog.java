@@ -37,7 +37,7 @@ import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** One node's end of the log: puts the parts together, and answers the port's questions. */
+/** One node's replicated log. Wires the parts of this package together and implements {@link ReplicatedLog}. */
 final class AtomixLog implements ReplicatedLog {
     private static final Logger LOG = LoggerFactory.getLogger(AtomixLog.class);
     private static final int RESERVED_SEGMENTS = 8;
@@ -71,7 +71,7 @@ final class AtomixLog implements ReplicatedLog {
     private boolean settledTold;
     private @Nullable Scheduled watching;
 
-    /** What one log is opened with. */
+    /** The parameters with which a log is opened. */
     record Setting(
             NodeId self,
             LogDirectory directory,
@@ -161,16 +161,17 @@ final class AtomixLog implements ReplicatedLog {
     private void leaderHeard(LeaderLoss loss) {
         loss.leaderHeard();
         if (clock.rest() > 0) {
-            upkeep.election().heard(); // Atomix's timer has just begun anew, and knows of no rest
+            upkeep.election().heard(); // Atomix has just restarted its timer, which ignores the longer idle interval
         }
     }
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
         if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
-            raft.getThreadContext().execute(this::flush); // while the followers do, and not after their answer
+            raft.getThreadContext().execute(this::flush); // in parallel with the followers, not after their response
         }
         return message instanceof PollRequest && aside.leavesIt(timers.nanos())
-                ? CompletableFuture.failedFuture(new IllegalStateException("left to the others"))
+                ? CompletableFuture.failedFuture(
+                        new IllegalStateException("pre-vote suppressed because this node is draining"))
                 : link.send(to, message, answer);
     }
 
@@ -203,7 +204,10 @@ final class AtomixLog implements ReplicatedLog {
         return started;
     }
 
-    /** A configuration newer than any in the log, so that none of those brings the others back. */
+    /**
+     * Makes this node the only member. The configuration is newer than any in the log, so that none of those can
+     * restore the other members.
+     */
     private void alone() {
         DefaultRaftMember only = new DefaultRaftMember(self, RaftMember.Type.ACTIVE, timers.now());
         long newest = raft.getLogWriter().getLastIndex();
@@ -213,7 +217,10 @@ final class AtomixLog implements ReplicatedLog {
                 .configure(new Configuration(index, raft.getTerm(), timers.now().toEpochMilli(), List.of(only)));
     }
 
-    /** Lets the leader know at once that this node is back: it asks absent members ever more rarely. */
+    /**
+     * Tells the leader immediately that this node is back, because the leader retries absent members with increasing
+     * backoff.
+     */
     private void greet() {
         raft.getCluster().getMembers().stream()
                 .map(RaftMember::memberId)
@@ -228,7 +235,7 @@ final class AtomixLog implements ReplicatedLog {
         RaftCodec.Noted message;
         try {
             message = RaftCodec.decode(body);
-        } catch (RuntimeException unreadable) { // of another version, or of a class that does not belong here
+        } catch (RuntimeException unreadable) { // from another version, or of a class that is not allowed
             LOG.warn("A message from node={} cannot be read: {}", from, unreadable.toString());
             return CompletableFuture.failedFuture(unreadable);
         }
@@ -236,7 +243,7 @@ final class AtomixLog implements ReplicatedLog {
                 .thenApply(answer -> RaftCodec.encode(answer.message(), answer.first(), answer.second()));
     }
 
-    /** The leader is gone: asks for an election. On the Raft thread. */
+    /** Starts an election because the leader is gone. Runs on the Raft thread. */
     void elect() {
         if (!aside.isOn()) {
             ballot.stands();
@@ -244,7 +251,7 @@ final class AtomixLog implements ReplicatedLog {
         upkeep.election().fire();
     }
 
-    /** Atomix commits nothing before this log is made. */
+    /** Notifies the followers of a new commit index. Atomix commits nothing before this object is fully constructed. */
     private void committed() {
         news.tell();
     }
@@ -282,7 +289,10 @@ final class AtomixLog implements ReplicatedLog {
         changed();
     }
 
-    /** A leader has to see that it lost its quorum; the others have less to look after while they hear one. */
+    /**
+     * Schedules the next periodic check. A leader must notice quickly that it lost its quorum; a follower that hears a
+     * leader checks less often.
+     */
     private void watchLater() {
         if (watching != null) {
             watching.cancel();
@@ -310,17 +320,20 @@ final class AtomixLog implements ReplicatedLog {
                 : setting.tuning().silence();
     }
 
-    /** For tests that reach behind the port. */
+    /** Exposes Atomix for tests. */
     RaftContext context() {
         return raft;
     }
 
-    /** For tests: whether this node leads nobody but itself, and so has no heartbeat. */
+    /** Returns whether this node leads a cluster of one and therefore sends no heartbeats. For tests. */
     boolean silent() {
         return upkeep.heartbeats().silent();
     }
 
-    /** A leader without a quorum steps down by itself, so that it does not promise what it cannot keep. */
+    /**
+     * Runs the periodic checks. A leader without quorum steps down, so that it does not accept commands that it cannot
+     * commit.
+     */
     private void watch() {
         space.check();
         long silence = timers.nanos() - status().quorumHeard();
@@ -344,7 +357,7 @@ final class AtomixLog implements ReplicatedLog {
         }
         if (silence
                 > raft.getElectionTimeout().multipliedBy(STEP_DOWN_ELECTIONS).toNanos()) {
-            LOG.warn("No quorum has answered for {} ms; this node leads no longer", silence / 1_000_000);
+            LOG.warn("No quorum has answered for {} ms; this node steps down as leader", silence / 1_000_000);
             raft.setLeader(null);
             raft.transition(RaftServer.Role.FOLLOWER);
         }
@@ -407,12 +420,12 @@ final class AtomixLog implements ReplicatedLog {
         return setting.directory().path();
     }
 
-    /** Readers that Atomix has open on the log: a bounded number. */
+    /** Returns the number of log readers that Atomix has open, which must stay bounded. */
     int openReaders() {
         return readers.open();
     }
 
-    /** Takes a snapshot now and drops what it replaces; completes ten seconds later or so. */
+    /** Takes a snapshot now and compacts the log. Completes after about ten seconds. */
     CompletableFuture<Void> compact() {
         return raft.compact();
     }
@@ -452,7 +465,7 @@ final class AtomixLog implements ReplicatedLog {
         return done;
     }
 
-    /** Gives files and threads back. Blocks, so not on one of them. */
+    /** Releases files and threads. Blocks, so it must not run on one of those threads. */
     void finish(CompletableFuture<Void> done) {
         raft.close();
         try {

@@ -18,23 +18,26 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Decides whether this node lets another one stand for election: never while there is a healthy leader, so that a node
- * that comes back deposes nobody. On the Raft thread.
+ * Decides whether to grant pre-votes and votes. They are refused while there is a healthy leader, so that a returning
+ * node cannot depose it. Runs on the Raft thread.
  */
 final class Ballot {
-    /** How often this node looks whether it, too, finds that the leader is gone. */
+    /** Interval at which a deferred pre-vote is evaluated again. */
     private static final Duration LOOK = Duration.ofMillis(10);
 
     private final RaftContext raft;
     private final Guards guards;
     private final QuorumClock clock;
     private final Timers timers;
-    /** A leader whose connections are refused counts as silent when the next heartbeat is overdue, not after a whole time-out. */
+    /**
+     * A leader that refuses connections counts as silent after this time, when its next heartbeat is overdue, instead
+     * of after a full election timeout.
+     */
     private final Duration brief;
 
     private final Predicate<MemberId> abandoned;
 
-    /** Until when those whose turn comes later wait for the election that this node has asked for. */
+    /** Until this time, candidates with a later turn wait for the election that this node has started. */
     private long standsUntil;
 
     Ballot(
@@ -53,7 +56,7 @@ final class Ballot {
         this.standsUntil = timers.nanos();
     }
 
-    /** This node asks for an election in its {@linkplain LeaderLoss turn}. */
+    /** Notes that this node starts an election in its {@linkplain LeaderLoss turn}. */
     void stands() {
         standsUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
     }
@@ -74,15 +77,17 @@ final class Ballot {
         if (!leaderRefused) {
             return CompletableFuture.completedFuture(refusePoll());
         }
-        // The leader refuses connections from the candidate: wait for the next heartbeat here before believing it.
+        // The leader refuses connections from the candidate. Wait for this node's next heartbeat to confirm that it is
+        // gone.
         CompletableFuture<PollResponse> later = new CompletableFuture<>();
         await(request, patience, timers.nanos() + patience, later);
         return later;
     }
 
     /**
-     * Whether it has asked in its turn before it heard of this node's, as on a busy machine. With each other's support both would stand
-     * and share the votes. One that has more of the log is not kept waiting: it would not vote for this node.
+     * Returns whether the candidate has a later turn but started its pre-vote before it received this node's, as
+     * happens on a busy host. If they granted each other's pre-votes, they would split the vote. A candidate with a
+     * longer log is not delayed, because it would not vote for this node.
      */
     private boolean comesLater(PollRequest request) {
         Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
@@ -102,7 +107,10 @@ final class Ballot {
         timers.after(LOOK, () -> raft.getThreadContext().execute(again));
     }
 
-    /** Until the leader was silent for long enough, or this node has found itself that it is gone; or until {@code end}. */
+    /**
+     * Defers the response until the leader has been silent long enough, this node has detected its loss, or {@code end}
+     * is reached.
+     */
     private void await(PollRequest request, long patience, long end, CompletableFuture<PollResponse> later) {
         if (silence() >= patience || isLeaderGone()) {
             supported(request).thenAccept(later::complete);
@@ -142,7 +150,7 @@ final class Ballot {
         return raft.getRole() == RaftServer.Role.FOLLOWER && leader != null && abandoned.test(leader.memberId());
     }
 
-    /** How long ago there was a leader with a quorum, as far as this node knows. */
+    /** Returns the time since this node last knew of a leader with a quorum. */
     private long silence() {
         long now = timers.nanos();
         if (raft.getRole() == RaftServer.Role.LEADER) {

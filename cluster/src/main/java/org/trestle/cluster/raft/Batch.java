@@ -5,24 +5,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one log entry of ours carries: commands of one node, numbered without gaps. A batch that is sent again is the
- * same batch to the byte, so that the numbers alone tell a repetition.
+ * The payload of one log entry: consecutively numbered commands of one node. A resent batch is byte-identical, so the
+ * numbers are sufficient to detect duplicates.
  *
- * @param node the node whose commands these are
- * @param session the first that the node opened since it started; later ones have greater numbers
- * @param first the number of the first command within the session, from 1
- * @param kind what the commands are
+ * @param node the node that submitted the commands
+ * @param session the first Raft session that the node opened since it started; later sessions have higher numbers
+ * @param first the number of the first command within the session, starting at 1
+ * @param kind the type of the commands
  * @param commands the commands, in order
  */
 record Batch(long node, long session, long first, Kind kind, List<byte[]> commands) {
     static final byte VERSION = 1;
     private static final int HEADER = 1 + 1 + 8 + 8 + 8 + 4;
 
-    /** What the commands of a batch mean. */
+    /** The type of the commands in a batch. */
     enum Kind {
         /** Commands of the state machine. */
         COMMANDS(1),
-        /** Nothing: the entry's place in the log is the purpose. */
+        /** No content; the entry only obtains a log index. */
         BARRIER(2),
         /** Node ids that may never join again. */
         RETIRE(3);
@@ -82,7 +82,7 @@ record Batch(long node, long session, long first, Kind kind, List<byte[]> comman
         return new Batch(node, session, first, kind, list(in));
     }
 
-    /** Results, one for each command of a batch; same shape as the commands. */
+    /** Encodes one result per command, in the same layout as the commands. */
     static byte[] encodeResults(List<byte[]> results) {
         int size = 4;
         for (byte[] result : results) {

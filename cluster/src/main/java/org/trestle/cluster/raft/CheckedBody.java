@@ -12,14 +12,15 @@ import java.util.zip.CheckedOutputStream;
 import org.trestle.cluster.log.StateMachine;
 
 /**
- * The body of a snapshot, read or written in pieces. In front of it stand a magic number, the format, the length and a
- * checksum, which is compared as soon as the last byte is read: whoever waits for that byte acts on nothing damaged.
+ * Reads and writes the body of a snapshot as a stream. The header holds a magic number, the format, the length and a
+ * checksum. The checksum is verified when the last byte is read, so a reader that waits for that byte never acts on
+ * corrupt data.
  */
 final class CheckedBody extends InputStream {
     private static final int MAGIC = 0x5452534E;
     private static final int FORMAT = 1;
 
-    /** Bytes in front of the body. */
+    /** Size of the header in bytes. */
     static final int HEADER = 4 + 4 + 4 + 4;
 
     private static final int PIECE = 1 << 16;
@@ -35,7 +36,7 @@ final class CheckedBody extends InputStream {
         this.checksum = checksum;
     }
 
-    /** {@code in} stands behind the header. */
+    /** {@code in} must be positioned after the header. */
     static CheckedBody of(byte[] header, InputStream in) throws IOException {
         ByteBuffer fields = ByteBuffer.wrap(header);
         if (fields.getInt() != MAGIC) {
@@ -53,15 +54,15 @@ final class CheckedBody extends InputStream {
         return new CheckedBody(in, length, fields.getInt());
     }
 
-    /** Bytes that have not been read. */
+    /** Returns the number of unread bytes. */
     long left() {
         return left;
     }
 
     /**
-     * Writes the image in pieces.
+     * Streams the image.
      *
-     * @return the header that belongs in front
+     * @return the header that must precede it
      */
     static byte[] write(StateMachine.Image image, OutputStream to) throws IOException {
         CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());

@@ -17,13 +17,13 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Gathers this node's commands into batches: one batch is under way at a time, and all that wait meanwhile make the next
- * one. What waits is bounded in bytes and in time.
+ * Batches this node's commands. One batch is in flight at a time, and the commands that queue up meanwhile form the
+ * next one. The queue is bounded in bytes and in waiting time.
  */
 final class CommandPump {
-    /** Bytes of commands in one batch; a longer command travels alone. */
+    /** Maximum size of the commands in one batch. A larger command is sent alone. */
     static final int BATCH_BYTES = 256 << 10;
-    /** Bytes of one command. */
+    /** Maximum size of one command. */
     static final int COMMAND_BYTES = 512 << 10;
 
     private static final int OVERHEAD = 64;
@@ -81,7 +81,7 @@ final class CommandPump {
         this.applied = applied;
     }
 
-    /** Queues one command. Any thread. */
+    /** Queues one command. Thread-safe. */
     CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command) {
         return submit(kind, command, false);
     }
@@ -104,8 +104,8 @@ final class CommandPump {
         }
         if (pending.addAndGet(waiting.cost()) > tuning.pending() && !isUrgent) {
             pending.addAndGet(-waiting.cost());
-            return CompletableFuture.failedFuture(new ClusterUnavailableException(
-                    "more than " + tuning.pending() + " bytes of commands wait already; the command was not sent"));
+            return CompletableFuture.failedFuture(new ClusterUnavailableException("more than " + tuning.pending()
+                    + " bytes of commands are already queued; the command was not sent"));
         }
         boolean first;
         synchronized (lock) {
@@ -122,7 +122,10 @@ final class CommandPump {
         return waiting.result;
     }
 
-    /** The batch begins behind what {@code submitting} submits, and not with the first of it. Any thread. */
+    /**
+     * Runs {@code submitting} and starts the batch only afterwards, so that it contains all the submitted commands.
+     * Thread-safe.
+     */
     void together(Runnable submitting) {
         gathering.incrementAndGet();
         try {
@@ -139,14 +142,14 @@ final class CommandPump {
         }
     }
 
-    /** Bytes that wait, for the metric. Any thread. */
+    /** Returns the bytes of pending commands, for the metric. Thread-safe. */
     long pending() {
         return pending.get();
     }
 
     /**
-     * On the Raft thread, when the session is there for the first time; {@code first} is its number, which nobody else
-     * has.
+     * Called on the Raft thread when the first session has been opened. {@code first} is its cluster-wide unique
+     * number.
      */
     void begin(LeaderSession opened, long first) {
         session = opened;
@@ -247,7 +250,7 @@ final class CommandPump {
         });
     }
 
-    /** False when nothing waits any more: an idle node has no use for a timer. */
+    /** Fails expired commands. Returns false when no commands remain, so that an idle node runs no timer. */
     private boolean sweep() {
         long now = timers.nanos();
         List<Waiting> unsent = new ArrayList<>();
@@ -255,7 +258,7 @@ final class CommandPump {
         boolean more;
         synchronized (lock) {
             if (!queue.isEmpty() && now - queue.element().deadline > 0) {
-                // Also what has come since: nothing takes effect when something did not that was asked for before.
+                // Fail the newer commands too, so that no command takes effect after an earlier one was dropped.
                 unsent.addAll(queue);
                 queue.clear();
             }

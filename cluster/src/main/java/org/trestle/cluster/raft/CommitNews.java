@@ -12,13 +12,14 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Tells followers at once what is committed, without an answer: all wait until they have applied it, and a request would wake
- * every node twice. What is lost on the way comes with the next request. On the Raft thread of a leader.
+ * Notifies followers of a new commit index immediately, because callers wait until all nodes have applied an entry. The
+ * message is one-way, since a request would wake every node twice. If it is lost, the next append request carries the
+ * index. Runs on the leader's Raft thread.
  */
 final class CommitNews {
     private static final String SUBJECT = "commit";
 
-    /** Under load the next entries bring it along. */
+    /** Minimum interval between notifications. Under load, the next append requests carry the commit index. */
     private static final long APART = Duration.ofMillis(2).toNanos();
 
     private final RaftContext raft;
@@ -34,7 +35,7 @@ final class CommitNews {
         last = timers.nanos() - APART;
     }
 
-    /** Hands what leaders tell to {@code advance}, with their term first; any thread. */
+    /** Passes each received term and commit index to {@code advance}, on any thread. */
     void receive(BiConsumer<Long, Long> advance) {
         transport.onTold(SUBJECT, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES) {

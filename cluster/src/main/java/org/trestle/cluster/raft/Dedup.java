@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which commands of which node have taken effect. Each node has one batch under way at a time, in the order of its
- * numbers, so the last number and the last results of each node are enough. Part of the replicated state: one thread,
- * no clock.
+ * Detects duplicate batches. Each node has one batch in flight at a time and numbers its commands in order, so the last
+ * number and the last results per node are sufficient. This is part of the replicated state: it is single-threaded and
+ * reads no clock.
  */
 final class Dedup {
     private static final byte[] NONE = Batch.encodeResults(java.util.List.of());
@@ -19,14 +19,14 @@ final class Dedup {
 
     private final Map<Long, Seen> nodes = new TreeMap<>();
 
-    /** The results to answer a repeated batch with, or null when the batch is new. */
+    /** Returns the stored results if the batch is a duplicate, or null if it is new. */
     byte @Nullable [] repeated(Batch batch) {
         Seen seen = nodes.get(batch.node());
         if (seen == null || batch.session() > seen.session) {
             return null;
         }
         if (batch.session() < seen.session || batch.last() < seen.last) {
-            return NONE; // of a session that has ended, or answered long ago: nobody waits for the results any more
+            return NONE; // from an ended session or answered long ago, so no caller waits for the results
         }
         return batch.last() == seen.last ? seen.results : null;
     }
@@ -35,7 +35,7 @@ final class Dedup {
         nodes.put(batch.node(), new Seen(batch.session(), batch.last(), results));
     }
 
-    /** Forgets a node that never comes back. */
+    /** Forgets a node that was removed permanently. */
     void forget(long node) {
         nodes.remove(node);
     }

@@ -10,22 +10,25 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
 
 /**
- * Gives the log's files names in ASCII. Atomix writes the numbers in them with the digits of the default locale, and finds
- * the files again in no other one; where a process ran in Arabic or Persian, they are there as {@code raft-١.log}.
+ * Renames the log's files to use ASCII digits. Atomix formats the numbers in file names with the default locale and
+ * cannot find the files under another one. A process with an Arabic or Persian locale creates {@code raft-١.log}.
  */
 final class Digits {
     private static final Logger LOG = LoggerFactory.getLogger(Digits.class);
 
     private Digits() {}
 
-    /** Renames what has such a name; an empty one beside the file that it stands for goes. */
+    /**
+     * Renames the files with non-ASCII digits. If the target exists and the source was never written, deletes the
+     * source.
+     */
     static void plain(Path directory) throws IOException, LogException {
         List<Path> all;
         try (Stream<Path> files = Files.list(directory)) {
             all = files.toList();
         }
         for (Path file : all) {
-            String path = file.toUri().getPath(); // the octets as UTF-8, whatever the locale is
+            String path = file.toUri().getPath(); // decodes the bytes as UTF-8, regardless of the locale
             String name = path.substring(path.lastIndexOf('/') + 1);
             String plain = plain(name);
             if (!name.startsWith(LogDirectory.PREFIX + "-") || name.equals(plain)) {
@@ -34,7 +37,7 @@ final class Digits {
             Path target = directory.resolve(plain);
             if (!Files.exists(target)) {
                 Files.move(file, target);
-                LOG.info("the log's file {} is called {} now", name, plain);
+                LOG.info("renamed log file {} to {}", name, plain);
             } else if (SegmentScan.unborn(file)) {
                 Files.delete(file);
             } else {

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
 
 /**
- * Reads the whole log before Atomix does, because Atomix silently ends its log at the first record it cannot read, and
- * deletes the files behind. Only what was never acknowledged is ever cut off, and that is said.
+ * Verifies the whole log before Atomix opens it, because Atomix silently ends the log at the first unreadable record
+ * and deletes the later files. This check truncates only entries that were never acknowledged, and logs it.
  */
 final class DiskCheck {
     static final String ADVICE =
@@ -36,11 +36,11 @@ final class DiskCheck {
     private final int entryBytes;
 
     /**
-     * What is in a directory.
+     * The result of the check.
      *
-     * @param last the index of the last entry; 0 in an empty log
-     * @param configuration the newest configuration of members in the log, when there is one; Raft says that it
-     *     counts as soon as it is in the log, and Atomix forgets it at a restart
+     * @param last the index of the last entry, or 0 in an empty log
+     * @param configuration the newest member configuration in the log, if any; in Raft it takes effect as soon as it is
+     *     appended, but Atomix forgets it at a restart
      */
     record Found(long last, @Nullable Configuration configuration) {}
 

@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Stops this node while there is still room for an orderly log, because Atomix would go on with half-written records.
- * Looks at the disk at most ten times a second. On the Raft thread.
+ * Stops this node while there is still enough disk space for a consistent log, because Atomix would continue with
+ * partially written records. Checks the disk at most ten times per second. Runs on the Raft thread.
  */
 final class DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
@@ -25,8 +25,8 @@ final class DiskSpace {
     private boolean halting;
 
     /**
-     * @param usable the bytes that may still be written
-     * @param reserve with fewer than these bytes left the disk counts as full
+     * @param usable supplies the free space in bytes
+     * @param reserve the disk counts as full with less free space than this
      */
     DiskSpace(Path directory, LongSupplier usable, long reserve, Timers timers, Halt halt) {
         this.directory = directory;
@@ -37,7 +37,7 @@ final class DiskSpace {
         this.looked = timers.nanos() - INTERVAL;
     }
 
-    /** This node is about to stop, and does nothing more. */
+    /** Aborts the current operation, because this node is about to stop. */
     static final class Full extends IllegalStateException {
         private static final long serialVersionUID = 1L;
 

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Keeps a follower's one election timer alive. Atomix drops it for good when it fires while the node is still applying what was
- * committed before it started: when that happens to a majority, as after a restart of all nodes on a busy machine, nobody
- * ever calls an election again. On the Raft thread.
+ * Ensures that a follower always has exactly one election timer. Atomix drops the timer permanently if it fires while
+ * the node is still applying entries committed before its start. If that happens to a majority, for example after
+ * restarting all nodes on a busy host, no election ever starts again. Runs on the Raft thread.
  */
 final class ElectionTimer {
     private final RaftContext raft;
@@ -41,7 +41,7 @@ final class ElectionTimer {
         ask.setAccessible(true);
     }
 
-    /** Starts the timer again when it is gone. */
+    /** Restarts the timer if it was dropped. */
     void keep() {
         RaftRole role = raft.getRaftRole();
         if (raft.getRole() != RaftServer.Role.FOLLOWER || !(role instanceof FollowerRole)) {
@@ -57,8 +57,8 @@ final class ElectionTimer {
     }
 
     /**
-     * The leader is gone: asks for an election now. A timer that still ran would end only by firing, and then leave another
-     * one behind: this node would ask for elections as long as it follows, whatever leader it hears.
+     * Starts an election now because the leader is gone. A running timer is cancelled first. Otherwise it would fire
+     * and leave a second timer behind, and this follower would keep starting elections despite a healthy leader.
      */
     void fire() {
         if (!(raft.getRaftRole() instanceof FollowerRole role)) {
@@ -76,8 +76,8 @@ final class ElectionTimer {
     }
 
     /**
-     * The leader was heard, but not by Atomix, whose timer would call an election all the same: one that asks the clock first takes
-     * its place, until Atomix starts its own again. On an event loop.
+     * Handles a heartbeat that bypassed Atomix, whose timer would therefore still start an election. That timer is
+     * replaced by one that consults the quorum clock first, until Atomix restarts its own. Runs on an event loop.
      */
     void heard() {
         if (own == null || running(raft.getRaftRole()) != own) {
@@ -94,7 +94,7 @@ final class ElectionTimer {
     }
 
     private void replace() {
-        // Without a leader it is the timer of an election that is under way.
+        // Without a leader, the timer belongs to an election in progress.
         if (raft.getRaftRole() instanceof FollowerRole role
                 && raft.getLeader() != null
                 && running(role) instanceof Scheduled atomix
@@ -104,7 +104,7 @@ final class ElectionTimer {
         }
     }
 
-    /** Between one and two election time-outs, by the same chance as Atomix's. */
+    /** Returns a duration between one and two election timeouts, using Atomix's random generator. */
     private long patience(FollowerRole role) {
         long election = raft.getElectionTimeout().toNanos();
         try {
@@ -114,7 +114,7 @@ final class ElectionTimer {
         }
     }
 
-    /** Until the leader has been silent for {@code patience} nanoseconds. */
+    /** Waits until the leader has been silent for {@code patience} nanoseconds. */
     private void await(FollowerRole role, long patience) {
         long left = Math.max(0, patience - clock.leaderSilence(timers.nanos()));
         Scheduled next = raft.getThreadContext().schedule(Duration.ofNanos(left), () -> look(role, patience));
@@ -138,7 +138,7 @@ final class ElectionTimer {
             await(role, patience);
         } else if (raft.getFirstCommitIndex() == 0 || raft.getState() == RaftContext.State.READY) {
             fire();
-        } else { // it has yet to apply what was committed before it started
+        } else { // still applying entries that were committed before this node started
             run(role, null);
         }
     }

@@ -9,8 +9,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * Puts what was written to the log on disk, with the name of a new segment. Atomix never does: its option to flush on commit does not
- * reach its journal. A disk that fails stops the process, for Atomix would swallow that. On the Raft thread.
+ * Flushes log writes to disk, including the directory entry of a new segment. Atomix never does, because its
+ * flush-on-commit option does not reach its journal. A disk failure stops the process, because Atomix would swallow the
+ * exception. Runs on the Raft thread.
  */
 final class Flushes {
     private static final Logger LOG = LoggerFactory.getLogger(Flushes.class);
@@ -18,7 +19,7 @@ final class Flushes {
     private final SegmentedJournal<?> journal;
     private final Halt halt;
 
-    /** What the process before has written may be in the system's memory only. */
+    /** Initially true, because writes of the previous process may still be only in the page cache. */
     private boolean written = true;
 
     private long named;
@@ -32,7 +33,7 @@ final class Flushes {
         written = true;
     }
 
-    /** Costs nothing when nothing was written since the last time. */
+    /** Does nothing if there were no writes since the last flush. */
     void flush() {
         if (!written) {
             return;
@@ -52,7 +53,7 @@ final class Flushes {
         }
     }
 
-    /** By its first entry. */
+    /** Returns the first index of the newest segment. */
     private long newestSegment() {
         long newest = 0;
         for (JournalSegment<?> segment : journal.segments()) {

@@ -15,15 +15,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks what Atomix forgets to check before it changes its log or gives its vote. On the Raft thread.
+ * Adds the safety checks that Atomix omits before it changes its log or grants a vote. Runs on the Raft thread.
  *
- * <p>A leader that has compacted its log sends the first entry it still has with {@code prevLogTerm == 0}. Atomix takes
- * that as leave to throw its own log away and to start in the middle, whether or not it has what came before. A node
- * whose disk was emptied thereby acknowledges, and is elected with, entries it never had.
+ * <p>A leader that has compacted its log sends its first remaining entry with {@code prevLogTerm == 0}. Atomix then
+ * discards its own log and continues from that entry, whether or not it has the preceding state. A node whose disk was
+ * wiped would thus acknowledge entries that it never had, and could be elected.
  */
 final class Guards {
     private final RaftContext raft;
-    /** A term in which a vote was cast before this process started: the record of whom it went to may be gone. */
+    /** This node may have voted in this term before the process started, and the record of that vote may be lost. */
     private final long termAtStart;
 
     private final Map<Long, MemberId> votes = new HashMap<>();
@@ -34,7 +34,7 @@ final class Guards {
         this.termAtStart = raft.getTerm();
     }
 
-    /** What to give to Atomix instead of {@code request}; null when it must be refused. */
+    /** Returns the request to pass to Atomix in place of {@code request}, or null if it must be rejected. */
     @Nullable
     AppendRequest admit(AppendRequest request) {
         if (request.prevLogTerm() != 0 || request.term() < raft.getTerm()) {
@@ -46,7 +46,8 @@ final class Guards {
         long first = request.prevLogIndex() + 1;
         RaftLogEntry head = request.entries().get(0);
         if (has(first, head.term())) {
-            // This node has that entry, so nothing is to be thrown away: an ordinary request that begins one later.
+            // This node has that entry, so nothing must be discarded. Convert it to an ordinary request that starts one
+            // entry later.
             List<RaftLogEntry> rest =
                     request.entries().subList(1, request.entries().size());
             return append(request, first, head.term(), rest, request.commitIndex());
@@ -57,14 +58,14 @@ final class Guards {
         return snapshotIndex() >= request.prevLogIndex() && raft.getCommitIndex() <= snapshotIndex() ? request : null;
     }
 
-    /** A request like {@code refused} that changes nothing: it only lets Atomix know the term and the leader. */
+    /** Returns a variant of {@code refused} without entries, which only tells Atomix the term and the leader. */
     AppendRequest silenced(AppendRequest refused) {
         return append(refused, refused.prevLogIndex(), 0, List.of(), 0);
     }
 
     /**
-     * The answer to a refused request: go on after this node's last entry or, when it has nothing there, send the
-     * snapshot.
+     * Builds the response to a rejected request. It makes the leader continue after this node's last entry or, if this
+     * node has no entries there, send its snapshot.
      */
     AppendResponse refusal(AppendRequest refused, AppendResponse response) {
         long last = raft.getLogWriter().getLastIndex();
@@ -83,7 +84,10 @@ final class Guards {
                 && response.lastLogIndex() == 0;
     }
 
-    /** Whether this node may vote for {@code candidate} in {@code term}; Atomix forgets its vote when a leader appears. */
+    /**
+     * Returns whether this node may vote for {@code candidate} in {@code term}. Atomix forgets its vote when a leader
+     * appears.
+     */
     boolean mayVote(long term, MemberId candidate, long lastLogIndex) {
         if (term <= termAtStart || term < votedTerm || lastLogIndex < snapshotIndex()) {
             return false;

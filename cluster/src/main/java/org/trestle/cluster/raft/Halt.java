@@ -1,14 +1,12 @@
 package org.trestle.cluster.raft;
 
-/**
- * Stops the process at once, because going on would put acknowledged data at risk. Whoever calls it has logged why.
- */
+/** Stops the process immediately, because continuing would endanger acknowledged data. The caller logs the reason. */
 @FunctionalInterface
 interface Halt {
 
-    /** Stops the process without running any more of our code; only stand-ins in tests return. */
+    /** Stops the process without running shutdown hooks. Only test doubles return. */
     void halt(String why);
 
-    /** The real thing; the exit code tells a supervisor that this was deliberate. */
+    /** The production implementation. The exit code tells a supervisor that the stop was deliberate. */
     Halt PROCESS = why -> Runtime.getRuntime().halt(3);
 }

@@ -17,15 +17,15 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Passes leadership on without a gap: the leader commits what it has, steps down, tells everybody that its word protects
- * it no longer, and asks the most up-to-date voter to stand. On the Raft thread.
+ * Transfers leadership without an election timeout. The leader commits its entries, steps down, tells the voters that
+ * they may grant votes, and asks the most up-to-date voter to start an election. Runs on the Raft thread.
  */
 final class HandOver {
-    /** From the leader to everybody: votes may be given. */
+    /** Message from the leader to the other voters: they may grant votes now. */
     static final String RELEASE = "release";
-    /** From the leader to its successor: stand for election now. */
+    /** Message from the leader to its successor: start an election now. */
     static final String STAND = "stand";
-    /** The answer of one that leaves it to others. */
+    /** Response of a successor that declines because it is draining. */
     static final String ASIDE = "aside";
 
     private static final Logger LOG = LoggerFactory.getLogger(HandOver.class);
@@ -46,7 +46,7 @@ final class HandOver {
         this.aside = aside;
     }
 
-    /** The last term in which this node gave leadership away; 0 when it never did. Any thread. */
+    /** Returns the last term in which this node transferred leadership, or 0 if it never did. Thread-safe. */
     long given() {
         return given;
     }
@@ -88,7 +88,10 @@ final class HandOver {
                         raft.getThreadContext());
     }
 
-    /** Atomix refuses commands for ever once a transfer has begun, so there is no way back to leading. */
+    /**
+     * Steps down after a failed transfer. Atomix rejects all commands once a transfer has begun, so this node cannot
+     * remain leader.
+     */
     private void giveUp(long term, CompletableFuture<Void> done) {
         if (raft.getRole() == RaftServer.Role.LEADER && raft.getTerm() == term) {
             raft.setLeader(null);
@@ -97,7 +100,7 @@ final class HandOver {
         done.complete(null);
     }
 
-    /** The other voters, whoever has most of the log first. */
+    /** Returns the other voters, ordered by descending match index. */
     private List<MemberId> voters() {
         return raft
                 .getCluster()
@@ -109,7 +112,7 @@ final class HandOver {
     }
 
     private void release(CompletableFuture<Void> done) {
-        List<MemberId> voters = voters(); // in their order of now: everything has been committed meanwhile
+        List<MemberId> voters = voters(); // sorted again, because all entries have been committed in the meantime
         if (voters.isEmpty()) {
             done.complete(null);
             return;
@@ -122,7 +125,7 @@ final class HandOver {
         CompletableFuture.allOf(told).thenAccept(all -> ask(voters, 0, done));
     }
 
-    /** The first that stands will do; one that is about to be stopped itself does not. */
+    /** Asks the voters in order until one starts an election. A voter that is about to stop declines. */
     private void ask(List<MemberId> voters, int next, CompletableFuture<Void> done) {
         if (next == voters.size()) {
             done.complete(null);
@@ -138,14 +141,14 @@ final class HandOver {
         });
     }
 
-    /** On a follower: the leader has released its voters. */
+    /** Called on a follower when the leader allows it to grant votes. */
     void released(MemberId from, long term) {
         if (isLeader(from, term)) {
             clock.giveUpLeader();
         }
     }
 
-    /** On the successor: the leader has stepped down in its favor. Returns the answer. */
+    /** Called on the successor when the leader has stepped down in its favor. Returns the response. */
     String stand(MemberId from, long term) {
         if (isLeader(from, term) && raft.getRole() == RaftServer.Role.FOLLOWER) {
             clock.giveUpLeader();

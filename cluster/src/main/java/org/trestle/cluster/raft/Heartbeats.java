@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
 /**
- * A leader's heartbeats. A process that ends is noticed by its connections, so they are for leaders that are silent: a few in each
- * election time-out, and fewer while nobody is served. Atomix sends two for one, forty times a second. A leader alone has none.
+ * Schedules a leader's heartbeats. A crashed process is detected by its closed connections, so heartbeats only need to
+ * detect a silent leader: a few per election timeout, and fewer while the cluster is idle. Atomix alone sends each one
+ * twice, forty times per second. The leader of a single-node cluster sends none.
  */
 final class Heartbeats {
     private final RaftContext raft;
@@ -25,7 +26,7 @@ final class Heartbeats {
     private volatile @Nullable LeaderRole leader;
     private volatile boolean alone;
 
-    /** @param between two of them, while there is nothing else to say */
+    /** @param between the heartbeat interval while there are no entries to replicate */
     Heartbeats(RaftContext raft, QuietBeats quiet, Timers timers, Duration between)
             throws ReflectiveOperationException {
         this.raft = raft;
@@ -40,20 +41,20 @@ final class Heartbeats {
         append.setAccessible(true);
     }
 
-    /** Begins when this node has become the leader; to be called now and then, on the Raft thread. */
+    /** Starts the heartbeats if this node has become leader. Call periodically on the Raft thread. */
     void keep() {
         alone = raft.getCluster().getRemoteMemberStates().isEmpty();
         if (!(raft.getRaftRole() instanceof LeaderRole role)) {
             leader = null;
         } else if (leader != role) {
-            call(cancel, role); // Atomix's own
+            call(cancel, role); // Atomix's own heartbeat timer
             quiet.lead();
             leader = role;
             beat(role);
         }
     }
 
-    /** On the thread of the timers: the Raft thread has no part in it, unless a member is to have one of Atomix's. */
+    /** Runs on the timer thread. The Raft thread is involved only if a member needs a full Atomix heartbeat. */
     private void beat(LeaderRole role) {
         if (leader != role || raft.getRaftRole() != role) {
             return;
@@ -67,7 +68,9 @@ final class Heartbeats {
         timers.after(between.plusNanos(longer), () -> beat(role));
     }
 
-    /** A member that has just started need not wait for the next round. On the Raft thread. */
+    /**
+     * Sends a heartbeat to a member that has just started, without waiting for the next round. Runs on the Raft thread.
+     */
     void greet(MemberId back) {
         LeaderRole role = leader;
         RaftMemberContext member = raft.getCluster().getMemberState(back);
@@ -86,7 +89,7 @@ final class Heartbeats {
         }
     }
 
-    /** Whether this node leads nobody but itself; for tests. */
+    /** Returns whether this node leads a cluster of one. For tests. */
     boolean silent() {
         return leader != null && alone;
     }

@@ -4,7 +4,7 @@ import io.atomix.cluster.MemberId;
 import java.util.Locale;
 import org.trestle.cluster.api.NodeId;
 
-/** The same identity in its three spellings: ours, Atomix's, and the eight bytes in a log entry. */
+/** Converts between the three forms of a node's identity: Trestle's, Atomix's, and the eight bytes in a log entry. */
 final class Ids {
     private Ids() {}
 

@@ -7,9 +7,10 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 
 /**
- * Commits what a quorum has, however the leader came to know it. Atomix looks only when a request with entries is answered:
- * when that answer is late or lost, heartbeats tell the leader that the entries have arrived, and nobody looks. If they were
- * the first of its term, it may not serve, so no more entries come, and a healthy cluster waits for ever. On the Raft thread.
+ * Commits the entries that a quorum has, regardless of which response reported them. Atomix advances the commit index
+ * only on a response to a request with entries. If that response is late or lost, heartbeats report the match index,
+ * but nothing is committed. If these were the first entries of the term, the leader cannot serve, no further entries
+ * follow, and a healthy cluster stalls forever. Runs on the Raft thread.
  */
 final class LateCommits {
     private final RaftContext raft;
@@ -24,7 +25,7 @@ final class LateCommits {
         commit.setAccessible(true);
     }
 
-    /** Commits what the members are known to have; what too few have stays as it is. */
+    /** Commits the entries that a quorum is known to have. */
     void keep() {
         RaftRole role = raft.getRaftRole();
         if (!(role instanceof LeaderRole)

@@ -14,20 +14,19 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Makes a follower ask for an election as soon as nobody listens at the leader's address any more, rather than after
- * the election time-out, and when the leader {@linkplain QuorumClock#leaderLags lags}.
- * Followers take turns, so that they do not split the vote. Any thread.
+ * Makes a follower start an election before the election timeout if the leader refuses connections or
+ * {@linkplain QuorumClock#leaderLags lags}. Followers take turns, so that they do not split the vote. Thread-safe.
  */
 final class LeaderLoss {
     private static final Duration TURN = Duration.ofMillis(60);
-    /** How often a leader that was refused and heard again is looked at once more. */
+    /** Number of times that a leader is checked again if it refused a connection but was heard afterwards. */
     private static final int CHECKS = 3;
 
     private final Timers timers;
     private final QuorumClock clock;
     private final Runnable election;
     private final Predicate<MemberId> abandoned;
-    /** A leader that is not heard for so long, and refuses connections, is gone. */
+    /** A leader that refuses connections and is silent for this long is considered gone. */
     private final Duration silence;
 
     private final AtomicBoolean doubting = new AtomicBoolean();
@@ -35,8 +34,8 @@ final class LeaderLoss {
     private volatile @Nullable MemberId refused;
 
     /**
-     * @param election asks for one, on the Raft thread of a follower
-     * @param abandoned whether all connections with a member have ended as those of a process that has ended
+     * @param election starts an election; called on a follower's Raft thread
+     * @param abandoned tests whether all connections to a member were closed in a way that indicates process exit
      */
     LeaderLoss(Timers timers, QuorumClock clock, Runnable election, Predicate<MemberId> abandoned, LogTuning tuning) {
         this.silence = tuning.brief();
@@ -50,7 +49,7 @@ final class LeaderLoss {
         context = raft;
     }
 
-    /** True from the moment at which the last leader refused a connection until a leader is heard again. */
+    /** Returns true from the moment the last leader refused a connection until a leader is heard again. */
     boolean leaderRefuses() {
         return refused != null;
     }
@@ -71,14 +70,14 @@ final class LeaderLoss {
         }
     }
 
-    /** The leader, when it lags. */
+    /** Returns the leader if it lags, otherwise null. */
     private @Nullable RaftMember lagging(RaftContext raft) {
         return raft.getState() == RaftContext.State.READY && clock.leaderLags(timers.nanos(), raft.getElectionTimeout())
                 ? raft.getLeader()
                 : null;
     }
 
-    /** Nobody listens at {@code node}'s address. */
+    /** Called when a connection to {@code node} was refused. */
     void onRefused(NodeId node) {
         RaftContext raft = context;
         if (raft != null) {
@@ -100,8 +99,8 @@ final class LeaderLoss {
     }
 
     /**
-     * What the leader sent last may arrive after the news of its end, so it counts as alive only if it goes on. Where all connections
-     * with it have ended nothing more can come.
+     * Starts an election unless the leader is alive. Its last messages may arrive after the refused connection, so it
+     * counts as alive only if it keeps sending. If all its connections are closed, nothing more can arrive.
      */
     private void elect(RaftContext raft, MemberId node, long term, int checks) {
         RaftMember leader = raft.getLeader();

@@ -24,17 +24,18 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /**
- * This node's Raft session: carries one batch at a time to whoever leads, as often as it takes, and keeps itself alive.
- * Atomix's own client waits whole seconds between attempts; this one waits milliseconds. On the Raft thread.
+ * This node's Raft client session. It sends one batch at a time to the current leader, retries until the batch is
+ * committed, and sends keep-alives. Atomix's own client waits seconds between attempts; this one waits milliseconds.
+ * Runs on the Raft thread.
  */
 final class LeaderSession {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSession.class);
     private static final Duration RETRY = Duration.ofMillis(15);
-    /** Each sign of life is an entry of the log, on every disk: a session gives so many before it is over. */
+    /** Keep-alives per session timeout. There are few, because each is a log entry on every disk. */
     private static final int SIGNS = 3;
-    /** The cluster keeps the results of so many batches until it is told that they arrived. */
+    /** After this many batches, a keep-alive tells the cluster that it may discard their results. */
     private static final int RESULTS = 500;
-    /** After so many refusals that are not about leadership, a new session is opened for the same batch. */
+    /** After this many rejections unrelated to leadership, the batch is retried in a new session. */
     private static final int PATIENCE = 5;
 
     private final RaftContext raft;
@@ -55,13 +56,13 @@ final class LeaderSession {
     private @Nullable Answer answer;
     private boolean closed;
 
-    /** Receives the place in the Raft log and the results of a batch. */
+    /** Receives the Raft log index and the results of a batch. */
     @FunctionalInterface
     interface Answer {
         void committed(long index, byte[] results);
     }
 
-    /** @param firstOpened told the number of this node's first session, which nobody else has */
+    /** @param firstOpened receives the cluster-wide unique number of this node's first session */
     LeaderSession(
             RaftContext raft,
             RaftLink link,
@@ -95,7 +96,7 @@ final class LeaderSession {
         attempt();
     }
 
-    /** There may be another leader: what is under way is sent again at once. */
+    /** Resends the request in flight immediately, because the leader may have changed. */
     void leaderChanged() {
         if (batch != null || session == 0) {
             attempt();

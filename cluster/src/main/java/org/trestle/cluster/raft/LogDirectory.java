@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogException;
 
-/** The directory of one node's log: whose it is, and that no other process has it open. */
+/** The directory of one node's log. Verifies that it belongs to this node and locks it against other processes. */
 final class LogDirectory {
     static final String PREFIX = "raft";
     private static final String OWNER = "node";

@@ -9,16 +9,20 @@ import io.atomix.storage.journal.SegmentedJournalReader;
 import java.util.Collection;
 
 /**
- * The readers that Atomix has open on its log, each with a megabyte or so read ahead. When the log is truncated, Atomix
- * resets only the readers that are past the cut: one before it keeps the old entries in its buffer and gives them to the
- * state machine in place of the new ones. And readers of members are replaced without being closed. On the Raft thread.
+ * Manages Atomix's log readers, each of which buffers about a megabyte. After a truncation, Atomix resets only the
+ * readers beyond the truncation point. A reader before it keeps the old entries in its buffer and passes them to the
+ * state machine instead of the new ones. Atomix also replaces members' readers without closing them. Runs on the Raft
+ * thread.
  */
 final class LogReaders {
     private final RaftContext raft;
     private final Collection<SegmentedJournalReader<?>> readers;
 
-    /** Atomix offers no way to its readers, so its fields are opened; a version without them fails here, at once. */
-    @SuppressWarnings("unchecked") // the fields' own types
+    /**
+     * Uses reflection, because Atomix does not expose its readers. An Atomix version without these fields fails here
+     * immediately.
+     */
+    @SuppressWarnings("unchecked") // the declared types of the fields
     LogReaders(RaftContext raft) {
         this.raft = raft;
         try {
@@ -26,7 +30,7 @@ final class LogReaders {
             readers = (Collection<SegmentedJournalReader<?>>)
                     QuickLog.field(SegmentedJournal.class, "readers").get(journal);
         } catch (ReflectiveOperationException otherVersion) {
-            throw new IllegalStateException("this version of Atomix is not the one that was checked", otherVersion);
+            throw new IllegalStateException("unsupported version of Atomix", otherVersion);
         }
     }
 
@@ -34,12 +38,14 @@ final class LogReaders {
         return readers.size();
     }
 
-    /** The log was truncated: every reader forgets what it has read ahead. */
+    /** Makes every reader discard its read-ahead buffer after the log was truncated. */
     void refresh() {
         readers.forEach(reader -> reader.reset(reader.getNextIndex()));
     }
 
-    /** This node does not lead: what it read for the others is not needed, and is opened again when it leads. */
+    /**
+     * Closes the readers used for replication when this node is not the leader. They are reopened when it leads again.
+     */
     void closeMembers() {
         for (RaftMemberContext member : raft.getCluster().getRemoteMemberStates()) {
             RaftLogReader reader = member.getLogReader();

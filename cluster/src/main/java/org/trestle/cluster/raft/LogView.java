@@ -11,8 +11,8 @@ import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.time.Timers;
 
 /**
- * What this node can say of its log at any moment. Indexes are numbers of commands, as the state machine counts them,
- * not places in Raft's log. Any thread.
+ * Builds the current status of the log. Its indexes are command numbers as the state machine counts them, not Raft log
+ * indexes. Thread-safe.
  */
 record LogView(
         RaftContext raft,

@@ -12,7 +12,7 @@ import io.atomix.utils.time.WallClockTimestamp;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Atomix's view of our machine: one for each node, on the thread that applies the log. */
+/** Adapts the state machine to Atomix's service interface. There is one per node, and it runs on the apply thread. */
 final class MachineService implements PrimitiveService {
     private final ReplicatedMachine replica;
     private final Serializer serializer;
@@ -38,7 +38,7 @@ final class MachineService implements PrimitiveService {
 
     @Override
     public void backup(BackupOutput output) {
-        replica.capture(); // SnapshotOnDisk writes it behind what Atomix has to say
+        replica.capture(); // SnapshotOnDisk appends it to Atomix's own data
     }
 
     @Override
@@ -51,7 +51,7 @@ final class MachineService implements PrimitiveService {
 
             @Override
             public int read(byte[] bytes, int offset, int length) {
-                input.read(bytes, offset, length); // CheckedBody asks for no more than there is
+                input.read(bytes, offset, length); // CheckedBody never reads beyond the end
                 return length;
             }
         });

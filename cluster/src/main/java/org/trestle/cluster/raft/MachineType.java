@@ -13,13 +13,15 @@ import io.atomix.utils.serializer.Serializer;
 import java.util.Collection;
 import java.util.List;
 
-/** Tells Atomix of our one machine, and gives it a new service for each start and each snapshot. */
+/**
+ * Registers the state machine as an Atomix primitive type, and creates a new service for each start and each snapshot.
+ */
 @SuppressWarnings("rawtypes") // Atomix's own signatures are raw
 final class MachineType implements PrimitiveType, PrimitiveTypeRegistry {
     static final String NAME = "trestle";
     static final String SERVICE = "state";
 
-    // A session cannot be opened, without any message, when the class of its configuration is unknown.
+    // Opening a session fails silently if the class of its configuration is not registered.
     private static final Namespace NAMESPACE = Namespace.builder()
             .register(Namespaces.BASIC)
             .nextId(Namespaces.BEGIN_USER_CUSTOM_ID)

@@ -26,14 +26,14 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Brings this node into the configuration as a voter, and takes members out of it. Each step is asked for again until it
- * is seen to be done: an answer alone proves little, because Atomix changes a member before the change is committed.
- * On the Raft thread.
+ * Adds this node to the Raft configuration as a voter, and removes members from it. Each step is retried until its
+ * effect is observed. A response alone is not sufficient, because Atomix changes a member before the change is
+ * committed. Runs on the Raft thread.
  */
 final class MembershipChange {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChange.class);
     private static final Duration PAUSE = Duration.ofMillis(50);
-    /** How often the leader may fail to confirm a vote before it is asked for again. */
+    /** Number of times that the leader may fail to confirm the promotion to voter before it is requested again. */
     private static final int DOUBTS = 10;
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -48,7 +48,7 @@ final class MembershipChange {
         this.timers = timers;
     }
 
-    /** Joins through any of {@code seeds}; completes when this node votes. */
+    /** Joins through any of {@code seeds}. Completes when this node is a voter. */
     CompletableFuture<Void> join(Collection<NodeId> seeds) {
         Attempt attempt = new Attempt(seeds.stream().map(Ids::member).toList());
         raft.getThreadContext().execute(attempt::begin);
@@ -103,7 +103,7 @@ final class MembershipChange {
         timers.after(PAUSE, () -> raft.getThreadContext().execute(task));
     }
 
-    /** One way into the cluster. */
+    /** One attempt to join the cluster. */
     private final class Attempt {
         final CompletableFuture<Void> done = new CompletableFuture<>();
         final List<MemberId> seeds;
@@ -133,7 +133,9 @@ final class MembershipChange {
             step();
         }
 
-        /** A big state takes its time: what counts is whether it goes on coming. */
+        /**
+         * Extends the deadline as long as snapshot data keeps arriving, because a large state takes long to transfer.
+         */
         private void patient(long now) {
             if (now != arrived) {
                 arrived = now;
@@ -149,9 +151,8 @@ final class MembershipChange {
                 done.completeExceptionally(new IllegalStateException("node " + self().id()
                         + " was removed from this cluster and cannot come back with the same id"));
             } else if (timers.nanos() - deadline > 0) {
-                done.completeExceptionally(
-                        new ClusterUnavailableException("the cluster did not take this node in within "
-                                + PATIENCE.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
+                done.completeExceptionally(new ClusterUnavailableException("the cluster did not admit this node within "
+                        + PATIENCE.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
             } else if (!isMember()) {
                 ask(membership(), known -> step());
             } else if (!votes()) {
@@ -163,7 +164,8 @@ final class MembershipChange {
 
         private void promote() {
             Configuration known = raft.getCluster().getConfiguration();
-            // A voter that lags would hold up every commit: vote only after everything up to the own entry is here.
+            // A lagging voter would delay every commit, so request promotion only after applying the entry that added
+            // this node.
             if (raft.getLeader() == null || raft.getLastApplied() < known.index()) {
                 later(this::step);
                 return;
@@ -194,19 +196,23 @@ final class MembershipChange {
                             raft.getThreadContext());
         }
 
-        /** The leader believes that this node votes but has not stored it: lost with an earlier leader, or still to come. */
+        /**
+         * Handles a leader that has not stored this node's promotion. It was lost with an earlier leader or is not
+         * committed yet.
+         */
         private void unsettled() {
             if (++doubts % DOUBTS != 0) {
                 later(this::step);
                 return;
             }
-            LOG.warn("the vote of node={} is not committed; asking for it again", self().id());
+            LOG.warn("the promotion of node={} to voter is not committed; requesting it again", self().id());
             become(RaftMember.Type.PROMOTABLE);
         }
 
         /**
-         * A change has to name the configuration that it changes, with its term. The one that was sent here is of no use for that: a
-         * leader passes configurations on under its own term. So the leader is asked first, as by a node that wants to join.
+         * Requests a change of this node's member type. The request must name the current configuration and its term.
+         * The local copy is unsuitable, because a leader forwards configurations under its own term, so a join request
+         * fetches it from the leader first.
          */
         private void become(RaftMember.Type type) {
             ask(

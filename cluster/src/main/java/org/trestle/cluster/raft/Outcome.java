@@ -3,7 +3,7 @@ package org.trestle.cluster.raft;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** One command's result as the log's members pass it on: the machine's answer, or that the machine failed. */
+/** Encodes the result of one command: either the state machine's reply or its failure. */
 final class Outcome {
     private Outcome() {}
 

@@ -14,12 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Gives the machine what is committed a few entries at a time. Atomix reads all of it at once and keeps it in memory until
- * its turn comes: after a restart that is the whole log behind the snapshot, while the machine is still loading that, and on
- * a new member a task for each entry that there has ever been. On the Raft thread.
+ * Feeds committed entries to the state machine a few at a time. Atomix alone reads all of them at once and queues them
+ * in memory. After a restart that is the whole log after the snapshot, while the snapshot is still loading. On a new
+ * member it is one task for every entry ever written. Runs on the Raft thread.
  */
 final class Pace extends RaftServiceManager {
-    /** Entries, of half a mebibyte at most, that are read when the machine has this many to do. */
+    /** More entries, each of at most half a mebibyte, are read only while fewer than this many wait to be applied. */
     static final int AHEAD = 16;
 
     private final RaftContext raft;
@@ -39,14 +39,14 @@ final class Pace extends RaftServiceManager {
         given = enqueued.getLong(this);
     }
 
-    /** Takes the place of what Atomix has made for itself, which has done nothing yet and never will. */
+    /** Replaces the service manager that Atomix created, which has not done anything yet and stays idle. */
     static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
         Field place = field(RaftContext.class, "stateMachine");
         Object idle = place.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
-        reader.set(idle, null); // with its buffer
-        // It looks every ten seconds whether to take a snapshot, unless one is under way.
+        reader.set(idle, null); // releases its buffer
+        // It checks every ten seconds whether to take a snapshot, unless one appears to be in progress.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext machine =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
@@ -66,7 +66,7 @@ final class Pace extends RaftServiceManager {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // as in Atomix, the caller knows what the entry answers
+    @SuppressWarnings("unchecked") // as in Atomix, the caller knows the entry's result type
     public <T> CompletableFuture<T> apply(long index) {
         if (index <= given) {
             return super.apply(index);
@@ -77,7 +77,7 @@ final class Pace extends RaftServiceManager {
     }
 
     private void give() {
-        behind = given < wanted; // before the count is read: whoever lowers it afterwards calls again
+        behind = given < wanted; // set before reading the count, so that the thread that lowers the count calls again
         if (!behind || stepping || underWay.get() >= AHEAD) {
             return;
         }
@@ -90,14 +90,14 @@ final class Pace extends RaftServiceManager {
             stepping = true;
             raft.getThreadContext()
                     .execute(
-                            () -> { // after these were read
+                            () -> { // runs after these entries have been read
                                 stepping = false;
                                 give();
                             });
         }
     }
 
-    /** What a snapshot has replaced is not in the log any more. */
+    /** Skips the entries that a snapshot has replaced. */
     private void skip() {
         long before = Math.min(wanted, raft.getLogReader().getFirstIndex() - 1);
         if (given < before) {

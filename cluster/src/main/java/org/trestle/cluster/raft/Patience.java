@@ -5,20 +5,22 @@ import java.time.Duration;
 import org.trestle.cluster.log.LogTuning;
 
 /**
- * How long this node waits for the others. On a machine so busy that answers take longer than the election time-out, each
- * election would be overtaken by the next one, and nobody would ever lead. So time-outs grow when leaders do not last, and
- * fall back when one does. The first election after a calm time begins as early as configured. Changed on the Raft thread.
+ * Adapts the election and request timeouts. On a host so busy that responses take longer than the election timeout,
+ * each election would be superseded by the next, and no leader would emerge. The timeouts therefore grow while leaders
+ * do not last, and shrink when one does. The first election after a stable period uses the configured timeout. Modified
+ * only on the Raft thread.
  */
 final class Patience {
-    /** A leader that lasts so long has brought calm. */
+    /** A leader that lasts this long counts as stable. */
     static final Duration CALM = Duration.ofSeconds(10);
     /**
-     * A leader that was heard within the configured time-out for so long has not gone because that is too short. Time-outs that grew with
-     * each such failure would soon be longer than the lease, and the next one would fence all nodes.
+     * If a leader was heard within the configured timeout for this long, its loss was not caused by a short timeout.
+     * Timeouts that grew with each such failure would soon exceed the lease, and the next failure would fence all
+     * nodes.
      */
     private static final Duration QUICK = Duration.ofMillis(1500);
 
-    /** Time-outs grow to this many times what is configured. */
+    /** Timeouts grow to at most this multiple of the configured value. */
     private static final int MOST = 8;
 
     private static final int MOST_DOUBLINGS = Integer.numberOfTrailingZeros(MOST);
@@ -30,28 +32,34 @@ final class Patience {
     private boolean calm = true;
     private long quickSince;
     private boolean wasQuick;
-    /** Elections in a row without calm; the first one is chance: a split vote, or a leader that was handed over. */
+    /**
+     * Consecutive elections without a stable leader. The first does not increase the timeouts, because it may be a
+     * split vote or a leadership transfer.
+     */
     private int fruitless;
 
     Patience(LogTuning tuning) {
         this.tuning = tuning;
     }
 
-    /** How long a message may stay unanswered: a leader that waits long for its followers waits as long for each answer. */
+    /** Returns the request timeout. It grows with the election timeout once that has been increased. */
     Duration request() {
         Duration election = tuning.election().multipliedBy(factor);
         return factor == 1 || tuning.request().compareTo(election) > 0 ? tuning.request() : election;
     }
 
-    /** How long an answer about an election may take: it is of use until the next election, so nothing is gained by less. */
+    /**
+     * Returns the timeout of pre-vote and vote requests. A response is useful until the next election, so a shorter
+     * timeout has no benefit.
+     */
     Duration ballot() {
         return tuning.election().multipliedBy(MOST);
     }
 
     /**
-     * To be called now and then.
+     * Updates the timeouts. Call periodically.
      *
-     * @param silence how long ago this node was in touch with a quorum
+     * @param silence the time since this node's last contact with a quorum
      */
     void look(RaftContext raft, long now, long silence) {
         if (raft.getTerm() != term) {
@@ -62,7 +70,7 @@ final class Patience {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(fruitless - 1).toNanos()) {
-            since = now; // with shorter time-outs this leader would have been given up
+            since = now; // this leader would not have survived with the next shorter timeout
         } else if (now - since >= CALM.toNanos()) {
             fruitless = Math.max(0, fruitless - 1);
             calm = fruitless == 0;

@@ -8,7 +8,7 @@ import io.atomix.utils.net.Address;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Stands where Atomix expects its gossip: there is none, and nothing is ever told. */
+/** A stub for Atomix's gossip membership service. Trestle uses no gossip, so it never publishes an event. */
 final class Peers implements ClusterMembershipService {
     private final Member self;
 

@@ -15,9 +15,9 @@ import java.lang.reflect.Field;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Atomix's log, which keeps in memory what was written last, so that the disk is read only for who is behind. Atomix reads a mebibyte
- * ahead for each entry, and each time it is asked whether there is another one. And to open a reader it reads a whole file entry by
- * entry, for each member, while a new leader takes office and everybody waits. On the Raft thread.
+ * Atomix's log with a cache of the most recent entries, so that the disk is read only for lagging readers. Atomix alone
+ * reads a mebibyte ahead for each entry and for each {@code hasNext}. To open a reader it scans a whole file, once per
+ * member, while the cluster waits for the new leader. Runs on the Raft thread.
  */
 final class QuickLog extends RaftLog {
     private final RaftContext raft;
@@ -39,8 +39,8 @@ final class QuickLog extends RaftLog {
         current = field(SegmentedJournalReader.class, "currentReader");
     }
 
-    /** Takes the place of the log that Atomix has opened, before anybody has read or written it. */
-    @SuppressWarnings("unchecked") // the fields' own types
+    /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
+    @SuppressWarnings("unchecked") // the declared types of the fields
     static void set(RaftContext raft, Halt halt) throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
         QuickLog log = new QuickLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt);
@@ -57,8 +57,8 @@ final class QuickLog extends RaftLog {
     }
 
     /**
-     * Not while this leader sends its snapshot to a member: Atomix would take the next one, and begin to send that from its
-     * start, so that a busy cluster with a big state never got a new member.
+     * Prevents compaction while this leader sends its snapshot to a member. Atomix would restart the transfer with each
+     * new snapshot, so a busy cluster with a large state could never add a member.
      */
     @Override
     public boolean isCompactable(long index) {
@@ -83,7 +83,7 @@ final class QuickLog extends RaftLog {
         return journal.segments().iterator().next().index();
     }
 
-    /** A reader of the files whose next entry is this one, found by its index of positions. */
+    /** Opens a file reader at this entry, using the segment's position index. */
     private SegmentedJournalReader<RaftLogEntry> open(long index) {
         long start = 0;
         for (JournalSegment<RaftLogEntry> segment : journal.segments()) {
@@ -107,7 +107,7 @@ final class QuickLog extends RaftLog {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // only read
+        @SuppressWarnings("unchecked") // the entry is only read
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
             quiet.before(entry);
             flushes.written();
@@ -143,21 +143,21 @@ final class QuickLog extends RaftLog {
         }
     }
 
-    /** Opens the files only for what is not in memory any more. */
+    /** A reader that opens the files only for entries that are no longer cached. */
     private final class Reader extends RaftLogReader {
         private final JournalReader.Mode mode;
         private long next;
         private @Nullable Indexed<RaftLogEntry> last;
         private @Nullable SegmentedJournalReader<RaftLogEntry> files;
 
-        @SuppressWarnings("NullAway") // everything that would ask it is answered here
+        @SuppressWarnings("NullAway") // every method that would use the null delegate is overridden
         Reader(long index, JournalReader.Mode mode) {
             super(null, QuickLog.this, mode);
             this.mode = mode;
             reset(index);
         }
 
-        /** The log may begin later and end earlier than when this was read last. */
+        /** Clamps the position to the log, which may have been compacted or truncated since the last read. */
         private long place() {
             long now = Math.max(first(), Math.min(next, journal.writer().getNextIndex()));
             if (now != next) {
@@ -215,7 +215,7 @@ final class QuickLog extends RaftLog {
             if (entry == null) {
                 entry = files().next();
             } else {
-                close(); // it has caught up, and the files' reader has a buffer of more than a mebibyte
+                close(); // the reader has caught up; release the file reader's buffer of more than a mebibyte
             }
             last = entry;
             next = entry.index() + 1;

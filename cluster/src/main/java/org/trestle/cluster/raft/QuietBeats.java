@@ -18,20 +18,24 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Heartbeats of a leader that has nothing to say, and their answers, one way each: both are dealt with on the event loop that
- * reads them, where a request of Atomix's wakes three threads on either node. Whoever lacks entries, or does not answer, gets
- * Atomix's; so does everybody now and then, for its books.
+ * Lightweight heartbeats for a leader with no entries to replicate. The heartbeat and its response are one-way
+ * messages, handled on the event loop that reads them, whereas an Atomix request wakes three threads on each node. A
+ * member that lacks entries or does not respond gets a full Atomix heartbeat. So does every member occasionally, to
+ * keep Atomix's bookkeeping current.
  */
 final class QuietBeats {
     private static final String BEAT = "beat";
     static final String ANSWER = "beating";
-    /** So many of these, then one of Atomix's. */
+    /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int QUIET = 30;
-    /** Heartbeats are rare only after so many election time-outs without trouble: late answers to a poll start Atomix's timers again. */
+    /**
+     * The idle interval is used only after this many election timeouts without problems, because late pre-vote
+     * responses restart Atomix's timers.
+     */
     private static final int CALM = 10;
-    /** The last word of an answer: this member waits for as long as the leader says, and not for the next usual heartbeat. */
+    /** The last field of a response. It signals that this member honors the idle interval that the leader announces. */
     private static final long PATIENT = 1;
-    /** A member has missed so many: it is asked properly. */
+    /** A member that has missed this many heartbeats gets a full Atomix heartbeat. */
     private static final int MISSED = 2;
 
     private final RaftContext raft;
@@ -40,32 +44,32 @@ final class QuietBeats {
     private final RaftLink link;
     private final QuorumClock clock;
     private final long between;
-    /** When this node, as leader, sent what that member has answered last of these. */
+    /** For each member, the send time of the latest lightweight heartbeat that it has answered. */
     private final Map<NodeId, Long> answers = new ConcurrentHashMap<>();
-    /** Those whose answers say so. */
+    /** The members that honor the idle interval. */
     private final Set<NodeId> patient = ConcurrentHashMap.newKeySet();
 
     private final BooleanSupplier atRest;
     private final long longer;
     private final long calm;
-    /** When somebody was served, or a member needed more than this, for the last time. */
+    /** The last time that a client was connected or a member was not responding normally. */
     private volatile long lively;
-    /** How much longer than usual the pause before this round was. */
+    /** The extra delay that preceded this round, in nanoseconds. */
     private long before;
-    /** The same of the one that follows. */
+    /** The extra delay before the next round, in nanoseconds. */
     private long next;
 
     private int beats;
 
-    /** What a follower does when it hears its leader; on an event loop. */
+    /** Handles a heartbeat on a follower. Called on an event loop. */
     @FunctionalInterface
     interface Heard {
         void leader(long term, long commit, long quorumAge, long rest);
     }
 
     /**
-     * @param tuning has the time between two heartbeats
-     * @param atRest whether nobody is served
+     * @param tuning supplies the heartbeat interval
+     * @param atRest whether no client is connected to any node
      */
     QuietBeats(
             RaftContext raft,
@@ -99,7 +103,7 @@ final class QuietBeats {
                 heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
                 transport.tell(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(PATIENT));
-            } // else it asks properly, and hears why
+            } // otherwise the sender falls back to a full heartbeat, whose response tells it why
         });
         transport.onTold(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
@@ -119,7 +123,10 @@ final class QuietBeats {
         return Unpooled.buffer(numbers * Long.BYTES);
     }
 
-    /** One that led before may know its successor and the term, and still be a leader: Atomix's requests make it follow. */
+    /**
+     * Returns whether this node is a follower of the sender. A former leader may know its successor and the new term
+     * and still have the leader role, until an Atomix request makes it a follower.
+     */
     private boolean follows(NodeId from, long term) {
         RaftMember leader = raft.getLeader();
         return raft.getRole() == RaftServer.Role.FOLLOWER
@@ -133,9 +140,9 @@ final class QuietBeats {
     }
 
     /**
-     * A new round of a leader: {@link #tell} comes for each member, on the same thread.
+     * Starts a heartbeat round. The same thread then calls {@link #tell} for each member.
      *
-     * @return how many nanoseconds later than usual the next one comes
+     * @return the extra delay before the next round, in nanoseconds
      */
     long round() {
         beats++;
@@ -162,7 +169,7 @@ final class QuietBeats {
         return answered == null || now - answered > (MISSED + 1) * between + before;
     }
 
-    /** Tells the member that this node leads; false when it is to have one of Atomix's heartbeats, too. */
+    /** Sends a lightweight heartbeat. Returns false if the member also needs a full Atomix heartbeat. */
     boolean tell(RaftMemberContext member) {
         NodeId node = node(member);
         long now = timers.nanos();
@@ -179,7 +186,7 @@ final class QuietBeats {
         if (answered == null || overdue(answered, now) || beats % QUIET == 0 || lacks(member)) {
             return false;
         }
-        // Atomix steps down when it has heard nobody for a while.
+        // Atomix steps down if it records no responses for a while.
         member.setResponseTime(
                 System.currentTimeMillis() - Duration.ofNanos(now - answered).toMillis());
         return true;
@@ -193,7 +200,7 @@ final class QuietBeats {
                 || member.getMatchIndex() < raft.getLogWriter().getLastIndex();
     }
 
-    /** This node has begun to lead: what members answered before tells nothing. */
+    /** Discards earlier responses when this node becomes leader. */
     void lead() {
         answers.clear();
         lively = timers.nanos();

@@ -11,14 +11,14 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 
 /**
- * Ends a segment early while nothing happens. Atomix takes a snapshot only of segments that have ended, and the signs of life of an idle
- * cluster fill one in weeks: each start would apply them all again. On the Raft thread.
+ * Rolls the log segment early while the cluster is idle. Atomix takes snapshots only of closed segments, and the
+ * keep-alives of an idle cluster need weeks to fill one, so every start would replay them all. Runs on the Raft thread.
  */
 final class QuietSegments {
-    /** Three idle nodes write so many in three hours. */
+    /** Three idle nodes write this many entries in three hours. */
     static final int ENTRIES = 1_000;
 
-    /** So many signs of life in a row, and nothing else. */
+    /** This many consecutive keep-alives mean that the cluster is idle. */
     private static final int QUIET = 10;
 
     private final SegmentedJournal<RaftLogEntry> journal;
@@ -39,7 +39,7 @@ final class QuietSegments {
         return method;
     }
 
-    /** This one is appended next. */
+    /** Called before {@code entry} is appended. */
     void before(RaftLogEntry entry) {
         signs = entry instanceof KeepAliveEntry ? signs + 1 : 0;
         if (signs < QUIET) {
@@ -55,7 +55,7 @@ final class QuietSegments {
         }
     }
 
-    /** As when it is full. */
+    /** Rolls the segment as Atomix does for a full one, if it has enough entries. */
     private void endWhenLong(SegmentedJournalWriter<RaftLogEntry> log)
             throws IllegalAccessException, InvocationTargetException {
         JournalSegment<?> old = (JournalSegment<?>) segment.get(log);

@@ -12,11 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * When this node was last known to be in touch with a quorum. As leader: the moment at which requests were sent that a
- * quorum has answered since. As follower: what the leader said of itself with its last message. Any thread.
+ * Tracks this node's last known contact with a quorum. On a leader, that is the send time of the latest requests that a
+ * quorum has answered. On a follower, it is the time that the leader reported in its last message. Thread-safe.
  */
 final class QuorumClock {
-    /** In election time-outs; after one more a leader steps down by itself, which its followers may hear much later. */
+    /**
+     * The lag, in election timeouts, at which followers give up a leader. One timeout later the leader steps down by
+     * itself, but its followers may learn that much later.
+     */
     private static final int LAG = 3;
 
     private final Map<MemberId, Long> acks = new ConcurrentHashMap<>();
@@ -27,23 +30,26 @@ final class QuorumClock {
     private final AtomicLong carried = new AtomicLong();
     private volatile long started;
     private volatile boolean leading;
-    /** When this node led nobody but itself, for the last time since it leads; until then it was the quorum. */
+    /** The last time in this leadership at which this node was the only voter and thus a quorum by itself. */
     private volatile long alone;
 
-    /** {@code member} answered something that this node, as leader, sent at {@code sent}. */
+    /** Records that {@code member} answered a request that this leader sent at {@code sent}. */
     void acknowledged(MemberId member, long sent) {
         acks.merge(member, sent, (a, b) -> a - b > 0 ? a : b);
     }
 
     /**
-     * When this node, as leader, sent what that member has answered last. Until it has answered: when it was {@code heard} before,
-     * or, where that is 0 because nobody knows, when this node began to lead.
+     * Returns the send time of the latest request that the member has answered. If it has not answered yet, returns
+     * {@code heard}, or the start of this leadership if {@code heard} is 0 (unknown).
      */
     long answered(MemberId member, long heard) {
         return acks.getOrDefault(member, heard == 0 ? started : heard);
     }
 
-    /** The leader spoke at {@code now}, and had been in touch with a quorum {@code age} nanoseconds before. */
+    /**
+     * Records a message from the leader, received at {@code now}, whose last quorum contact was {@code age} nanoseconds
+     * earlier.
+     */
     void heardLeader(long now, long age) {
         if (!everHeard) {
             restsUntil = now;
@@ -53,40 +59,40 @@ final class QuorumClock {
         carried.accumulateAndGet(now - Math.max(0, age), Math::max);
     }
 
-    /** The leader, this node or another one, says that its next heartbeat comes so many nanoseconds later than usual. */
+    /** Records that the leader, which may be this node, delays its next heartbeat by this many nanoseconds. */
     void leaderRests(long now, long longer) {
         restsUntil = now + longer;
         rest = longer;
     }
 
-    /** How much longer than usual the leader is silent while it has nothing to say. */
+    /** Returns the extra delay between heartbeats that the leader has announced for an idle cluster. */
     long rest() {
         return rest;
     }
 
     /**
-     * Nanoseconds since the leader was heard, or since the end of the rest that it has announced; a very long time when it was never
-     * heard, or has been given up.
+     * Returns the nanoseconds since the leader was heard, or since its announced idle delay ended. Returns the maximum
+     * value if the leader was never heard or has been given up.
      */
     long leaderSilence(long now) {
         return everHeard ? Math.min(now - leaderHeard, now - restsUntil) : Long.MAX_VALUE;
     }
 
     /**
-     * Whether the leader is heard, but so late that this follower's lease runs out all the same, as behind a line that is full. Who has
-     * been out of touch for much longer is the one who is coming back.
+     * Returns whether the leader's messages arrive so late that this follower's lease will expire anyway, for example
+     * on a saturated link. A much larger lag means instead that this node is itself returning after an absence.
      */
     boolean leaderLags(long now, Duration election) {
         long lag = now - carried.get() - 2 * rest;
         return !leading && lag > LAG * election.toNanos() && lag < 2 * LAG * election.toNanos();
     }
 
-    /** The leader is known to be gone: its last words protect it no longer. */
+    /** Notes that the leader is gone, so that its recent messages no longer prevent an election. */
     void giveUpLeader() {
         everHeard = false;
     }
 
-    /** This node leads from now on: a quorum has just voted for it, and has acknowledged nothing yet. */
+    /** Notes that this node has become leader. A quorum has just voted for it but has not acknowledged anything yet. */
     void lead(long now) {
         acks.clear();
         started = now;
@@ -95,7 +101,7 @@ final class QuorumClock {
         leading = true;
     }
 
-    /** This node leads no longer; what it heard as leader counts on. */
+    /** Notes that this node is no longer leader. Its last quorum contact as leader remains valid. */
     void follow(MemberId self, Collection<RaftMember> members, long now) {
         if (leading) {
             carried.accumulateAndGet(asLeader(self, members, now), Math::max);
@@ -103,12 +109,12 @@ final class QuorumClock {
         }
     }
 
-    /** The last moment of touch with a quorum, whatever this node is; 0 when there was none. */
+    /** Returns the time of the last quorum contact in any role, or 0 if there was none. */
     long quorumHeard(MemberId self, Collection<RaftMember> members, long now) {
         return leading ? asLeader(self, members, now) : carried.get();
     }
 
-    /** The last moment of touch with a quorum, as the leader of {@code members}. */
+    /** Returns the time of the last quorum contact as the leader of {@code members}. */
     long asLeader(MemberId self, Collection<RaftMember> members, long now) {
         List<Long> heard = new ArrayList<>();
         for (RaftMember member : members) {
@@ -116,7 +122,7 @@ final class QuorumClock {
                 heard.add(acks.getOrDefault(member.memberId(), started) - now);
             }
         }
-        int needed = (heard.size() + 1) / 2; // beside this node itself
+        int needed = (heard.size() + 1) / 2; // in addition to this node
         if (needed == 0) {
             alone = now;
             return now;

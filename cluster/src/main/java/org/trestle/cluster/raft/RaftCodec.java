@@ -5,8 +5,8 @@ import io.atomix.utils.serializer.Serializer;
 import java.nio.ByteBuffer;
 
 /**
- * How a Raft message travels: a version, a note of ours, and Atomix's message in Atomix's own serialization, which
- * reads the classes of its protocol and refuses all others.
+ * Encodes a Raft message as a version, two metadata fields, and the message in Atomix's serialization, which accepts
+ * only the classes of its protocol.
  */
 final class RaftCodec {
     static final byte VERSION = 1;
@@ -14,12 +14,12 @@ final class RaftCodec {
     private static final int HEADER = 1 + 8 + 8;
 
     /**
-     * A message and the note beside it.
+     * A message with its metadata.
      *
      * @param message one of Atomix's protocol classes
-     * @param first append: nanoseconds since the leader heard a quorum; poll: 1 when the leader refuses connections;
-     *     answers to clients: the leader's term
-     * @param second answers to clients: the leader's commit index
+     * @param first in an append, the nanoseconds since the leader's last quorum contact; in a poll, 1 if the leader
+     *     refuses connections; in a client response, the leader's term
+     * @param second in a client response, the leader's commit index
      */
     record Noted(Object message, long first, long second) {}
 

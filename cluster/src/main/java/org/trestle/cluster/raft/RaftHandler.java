@@ -30,24 +30,24 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Every Raft message that arrives comes through here, on the Raft thread, past the guards, to Atomix's current role.
- * A disk that fails stops the process.
+ * Dispatches every incoming Raft message through the safety guards to Atomix's current role, on the Raft thread. A disk
+ * failure stops the process.
  */
 final class RaftHandler {
-    /** Asks the leader who votes, as it has it on disk; the answer is the ids, separated by spaces. */
+    /** Asks the leader for the voters in its stored configuration. The response is their IDs, separated by spaces. */
     static final String VOTERS = "voters";
 
-    /** From a node that has just started: a leader answers with a heartbeat. */
+    /** Sent by a node that has just started. A leader responds with a heartbeat. */
     static final String HELLO = "hello";
 
-    /** By the name that operators know from the log. */
+    /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.RaftDoor");
 
     private final RaftContext raft;
     private final Parts parts;
     private volatile long settledAt = Long.MAX_VALUE;
 
-    /** What it hands messages to, and asks. */
+    /** The handler's collaborators. */
     record Parts(
             Appends appends,
             Ballot ballot,
@@ -64,13 +64,16 @@ final class RaftHandler {
         this.parts = parts;
     }
 
-    /** On the Raft thread, when this node has become leader: it serves once it has applied what it found in the log. */
+    /**
+     * Called on the Raft thread when this node becomes leader. It serves once it has applied the entries already in its
+     * log.
+     */
     void leads() {
         settledAt = raft.getLogWriter().getLastIndex();
         parts.clock.lead(parts.timers.nanos());
     }
 
-    /** True when this node leads and has applied everything that was committed before. Any thread. */
+    /** Returns whether this node is the leader and has applied all entries from earlier terms. Thread-safe. */
     boolean settled() {
         return raft.getRole() == RaftServer.Role.LEADER && raft.getLastApplied() >= settledAt;
     }
@@ -81,7 +84,7 @@ final class RaftHandler {
             try {
                 CompletableFuture<?> admitted = admit(from, message);
                 if (message.message() instanceof CommandRequest) {
-                    // It is committed on the way, and that is noted before anybody is told.
+                    // The command is committed by now. Advance the sync mark before responding.
                     admitted.whenCompleteAsync(
                             (response, error) -> {
                                 parts.appends.markCommitted();
@@ -123,7 +126,7 @@ final class RaftHandler {
             return CompletableFuture.completedFuture(RaftLink.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
-            member.resetFailureCount(); // or the leader would not try again for up to a minute
+            member.resetFailureCount(); // otherwise the leader would back off for up to a minute
         }
         if (message instanceof AppendRequest request) {
             parts.space.check();
@@ -154,16 +157,19 @@ final class RaftHandler {
                 return voters();
             }
             case HELLO -> parts.heartbeats.greet(from);
-            default -> throw new IllegalArgumentException("unexpected word " + word);
+            default -> throw new IllegalArgumentException("unexpected control message " + word);
         }
         return CompletableFuture.completedFuture("");
     }
 
-    /** Only what is stored counts: in memory, Atomix changes a member before the change is committed. */
+    /**
+     * Returns the stored voters. The in-memory configuration is unreliable, because Atomix changes a member before the
+     * change is committed.
+     */
     private CompletableFuture<String> voters() {
         Configuration stored = raft.getMetaStore().loadConfiguration();
         if (!settled() || stored == null) {
-            return CompletableFuture.failedFuture(new IllegalStateException("this node does not lead"));
+            return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
         }
         return CompletableFuture.completedFuture(stored.members().stream()
                 .filter(member -> member.getType() == RaftMember.Type.ACTIVE)
@@ -190,7 +196,7 @@ final class RaftHandler {
             return raft.getRaftRole().onLeave(request);
         }
         if (leaving.equals(raft.getCluster().getMember().memberId())) {
-            parts.handOver.begin(); // a leader does not remove itself: the next one does
+            parts.handOver.begin(); // a leader does not remove itself; its successor does
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the leader hands over before it leaves; ask the next leader"));
         }
@@ -218,7 +224,7 @@ final class RaftHandler {
                             .withError(RaftError.Type.ILLEGAL_MEMBER_STATE)
                             .build());
         } else if (!ready) {
-            return CompletableFuture.failedFuture(new IllegalStateException("this node does not lead"));
+            return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
         } else if (message instanceof OpenSessionRequest request) {
             return raft.getRaftRole().onOpenSession(request);
         } else if (message instanceof KeepAliveRequest request) {

@@ -22,10 +22,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Sends Raft messages, each with an explicit time-out, and notes who answered what. Any thread. */
+/** Sends Raft messages, each with an explicit timeout, and records the responses in the quorum clock. Thread-safe. */
 final class RaftLink implements RaftNet.Sender {
     static final String SUBJECT = "raft";
-    /** Says to a node that asks for votes that it is no member any more. */
+    /** The response to a node that is no longer a member. */
     static final String RETIRED = "retired";
 
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
@@ -58,7 +58,7 @@ final class RaftLink implements RaftNet.Sender {
         closed = true;
     }
 
-    /** True when this node was removed: it has left itself, or a member has said so. */
+    /** Returns whether this node was removed, either by leaving or according to another member's response. */
     boolean retired() {
         return retired;
     }
@@ -85,8 +85,9 @@ final class RaftLink implements RaftNet.Sender {
     }
 
     /**
-     * The answer to a leader's request, or none when the term is over. A leader counts the requests under way to each member,
-     * anew in each of its terms, but Atomix also counts off those of an earlier one: below nought it sends no heartbeats.
+     * Drops the response to a leader's request if the term has ended. Atomix resets its count of in-flight requests per
+     * member in each term, but also decrements it for responses from earlier terms. With a negative count it sends no
+     * heartbeats.
      */
     private <T> CompletableFuture<T> inTerm(long term, CompletableFuture<T> answered) {
         RaftContext raft = context;
@@ -109,7 +110,10 @@ final class RaftLink implements RaftNet.Sender {
         return current;
     }
 
-    /** Sends {@code message} and completes with the answer and its note; within the message's time-out, whatever happens. */
+    /**
+     * Sends {@code message} and completes with the response and its metadata, or fails at the message's timeout at the
+     * latest.
+     */
     CompletableFuture<RaftCodec.Noted> ask(MemberId to, Object message) {
         BiFunction<MemberId, RaftCodec.Noted, CompletableFuture<RaftCodec.Noted>> handler = local;
         if (closed || handler == null) {
@@ -167,8 +171,8 @@ final class RaftLink implements RaftNet.Sender {
     }
 
     /**
-     * How long ago this leader was in touch with a quorum, and with the member itself: one that is not heard here will be declared lost,
-     * and must not go on because it hears this leader.
+     * Returns the time since this leader's last contact with both a quorum and the member. A member that the leader
+     * cannot hear will be declared lost, so it must not keep its lease just because it hears the leader.
      */
     long quorumAge(RaftContext raft, MemberId to) {
         long now = timers.nanos();
@@ -207,7 +211,8 @@ final class RaftLink implements RaftNet.Sender {
             clock.acknowledged(from, sent);
         }
         if (Guards.wantsSnapshot(request, response)) {
-            // The member refused entries in the middle of nowhere: it lacks the snapshot that Atomix believes it sent.
+            // The member rejected entries that follow a gap in its log. It lacks the snapshot that Atomix believes it
+            // has sent.
             raft.getThreadContext().execute(() -> {
                 RaftMemberContext member = raft.getCluster().getMemberState(from);
                 if (member != null) {

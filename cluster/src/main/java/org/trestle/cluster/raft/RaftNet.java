@@ -43,13 +43,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What Atomix sends. Nothing is registered here: {@link RaftHandler} hands every message that arrives to the role itself,
- * so that guards stand between the two. Sessions publish no events, so there is nothing to publish or to reset.
+ * The outgoing side of Atomix's protocol. Handler registrations are ignored, because {@link RaftHandler} passes
+ * incoming messages through the guards to the role itself. Sessions publish no events, so there is nothing to publish
+ * or reset.
  */
 final class RaftNet implements RaftServerProtocol {
     private final Sender sender;
 
-    /** Sends one message; the answer is of the class that Atomix expects. */
+    /** Sends one message. The response has the class that Atomix expects. */
     interface Sender {
         <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer);
     }

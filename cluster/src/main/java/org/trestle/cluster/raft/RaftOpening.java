@@ -18,13 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.log.LogException;
 
-/** Opens Atomix on a directory that has been checked: plain files, flushed before anything in them counts as committed. */
+/**
+ * Opens Atomix on a verified directory. The log uses plain files, which are flushed before any entry counts as
+ * committed.
+ */
 final class RaftOpening {
     private static final Logger LOG = LoggerFactory.getLogger(RaftOpening.class);
 
     private RaftOpening() {}
 
-    /** Each heartbeat cancels a timer and starts another one; those that are cancelled would all wake the thread in their turn. */
+    /**
+     * Removes cancelled timers from the executor. Each heartbeat replaces a timer, and the cancelled ones would
+     * otherwise still wake the thread.
+     */
     private static void forgetCancelled(ThreadContext thread) throws ReflectiveOperationException {
         if (thread instanceof SingleThreadContext) {
             Field executor = SingleThreadContext.class.getDeclaredField("executor");
@@ -62,7 +68,7 @@ final class RaftOpening {
                         @Override
                         public long setCommitIndex(long index) {
                             if (index > getCommitIndex()) {
-                                getLogWriter().flush(); // a leader counts itself among those who have it
+                                getLogWriter().flush(); // a leader counts its own log towards the quorum
                             }
                             long before = super.setCommitIndex(index);
                             if (index > before) {
@@ -79,7 +85,7 @@ final class RaftOpening {
             context.setSessionTimeout(options.session());
             return context;
         } catch (ReflectiveOperationException otherVersion) {
-            throw new LogException("the Raft library is not the version that this engine was made for", otherVersion);
+            throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
         } catch (RuntimeException failure) {
             throw new LogException("the log in " + path + " cannot be opened: " + failure, failure);
         }

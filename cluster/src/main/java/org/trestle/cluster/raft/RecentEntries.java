@@ -5,11 +5,11 @@ import io.atomix.storage.journal.Indexed;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** The end of the log as it was written, without a gap, so that nobody has to read it from the disk again. On the Raft thread. */
+/** Caches the contiguous tail of the log, so that it need not be read from disk. Runs on the Raft thread. */
 final class RecentEntries {
     private static final int BYTES = 1 << 20;
 
-    /** The signs of life of an idle cluster take five times their bytes. */
+    /** Also limits the count, because a cached keep-alive uses five times its encoded size. */
     static final int ENTRIES = 1024;
 
     private final ArrayDeque<Indexed<RaftLogEntry>> entries = new ArrayDeque<>();
@@ -32,14 +32,14 @@ final class RecentEntries {
         bytes = 0;
     }
 
-    /** The log ends with this one now. */
+    /** Removes the entries after {@code index}. */
     void truncate(long index) {
         while (!entries.isEmpty() && entries.getLast().index() > index) {
             bytes -= entries.removeLast().size();
         }
     }
 
-    /** Null when it is not among them. */
+    /** Returns the entry, or null if it is not cached. */
     @Nullable
     Indexed<RaftLogEntry> get(long index) {
         Indexed<RaftLogEntry> last = entries.peekLast();
@@ -49,7 +49,7 @@ final class RecentEntries {
         if (index == last.index()) {
             return last;
         }
-        // Who reads them follows the end closely.
+        // Readers are usually close to the end.
         var newestFirst = entries.descendingIterator();
         Indexed<RaftLogEntry> found = newestFirst.next();
         while (found.index() > index) {

@@ -19,19 +19,19 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.StateMachine;
 
 /**
- * The state machine with what the engine itself replicates: which commands took effect, and which ids are retired.
- * Everything here but {@link #retired} and {@link #position} is called by the one thread that applies the log.
+ * Wraps the state machine with the engine's own replicated state: the duplicate filter and the retired node IDs. All
+ * methods except {@link #retired} and {@link #position} run on the apply thread.
  *
- * <p>Commands are numbered from 1 in the order in which they take effect; that number is the index that the machine
- * sees, because several commands share one entry of the Raft log.
+ * <p>Commands are numbered from 1 in the order in which they take effect. The state machine sees that number as the
+ * index, because several commands share one Raft log entry.
  */
 final class ReplicatedMachine {
-    /** By the name that operators know from the log. */
+    /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.Replica");
-    /** Ids of removed nodes to remember, the newest; beyond that, only the transport's address book keeps them out. */
+    /** Number of removed node IDs to remember. Older ones are kept out only by the transport's address book. */
     static final int RETIRED_LIMIT = 1024;
 
-    /** Between {@link #capture} and {@link #captured}, which are two calls of one thread. */
+    /** Holds the image between {@link #capture} and {@link #captured}, which are called by the same thread. */
     private static final ThreadLocal<StateMachine.Image> CAPTURED = new ThreadLocal<>();
 
     private final StateMachine machine;
@@ -51,12 +51,12 @@ final class ReplicatedMachine {
         this.changed = changed;
     }
 
-    /** The number of the last command that took effect here. Any thread. */
+    /** Returns the number of the last command applied on this node. Thread-safe. */
     long position() {
         return position;
     }
 
-    /** True for a node that was removed: its id may not join again. Any thread. */
+    /** Returns whether the node was removed, in which case its ID may not join again. Thread-safe. */
     boolean retired(NodeId node) {
         return retired.contains(Ids.number(node));
     }
@@ -93,7 +93,7 @@ final class ReplicatedMachine {
         try {
             return Outcome.done(machine.apply(index, command));
         } catch (RuntimeException bug) {
-            // Every node fails the same way at the same place, so they stay equal; the caller hears of it.
+            // Every node fails identically at this index, so the replicas stay equal. The caller receives the failure.
             LOG.error("Command {} failed in the state machine", index, bug);
             return Outcome.failed(bug.toString());
         }
@@ -117,7 +117,9 @@ final class ReplicatedMachine {
         return Batch.encodeResults(Collections.nCopies(batch.commands().size(), Outcome.done(new byte[0])));
     }
 
-    /** Keeps the state as it is now for {@link #captured}: Atomix asks for it and wants the file within one call. */
+    /**
+     * Captures the current state for {@link #captured}, because Atomix requests the state and the file within one call.
+     */
     void capture() {
         try {
             CAPTURED.set(image());
@@ -126,7 +128,7 @@ final class ReplicatedMachine {
         }
     }
 
-    /** What this thread has captured and nobody has taken yet. */
+    /** Returns and clears the image that this thread has captured, if any. */
     StateMachine.@Nullable Image captured() {
         StateMachine.Image image = CAPTURED.get();
         CAPTURED.remove();
@@ -152,7 +154,7 @@ final class ReplicatedMachine {
         };
     }
 
-    /** Stops the process, so that no half snapshot can replace the log. */
+    /** Stops the process, so that an incomplete snapshot cannot replace the log. */
     IllegalStateException unwritten(Exception failure) {
         LOG.error(
                 "Cannot write a snapshot of the replicated state; this node stops before it damages its log", failure);
@@ -160,7 +162,7 @@ final class ReplicatedMachine {
         return new IllegalStateException(failure);
     }
 
-    /** Takes over the state of a snapshot; {@code rest} begins behind its header, and is read in pieces. */
+    /** Restores the state from a snapshot. {@code rest} is positioned after the header and is streamed. */
     void restore(byte[] header, InputStream rest) {
         try {
             CheckedBody body = CheckedBody.of(header, rest);
@@ -174,7 +176,7 @@ final class ReplicatedMachine {
             }
             machine.restore(restored, in);
             if (in.read() >= 0) {
-                throw new IOException("there is more in it than a state");
+                throw new IOException("unexpected data after the end of the state");
             }
             retired = Set.copyOf(retiring);
             position = restored;

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.time.Timers;
 
-/** What Atomix's roles forget to do, and only reflection reaches. On the Raft thread. */
+/** The periodic tasks that Atomix's roles omit and that require reflection. Runs on the Raft thread. */
 record RoleUpkeep(ElectionTimer election, Heartbeats heartbeats, LateCommits commits) {
 
     static RoleUpkeep of(RaftContext raft, QuorumClock clock, Timers timers, QuietBeats quiet, Duration silence)
@@ -16,7 +16,7 @@ record RoleUpkeep(ElectionTimer election, Heartbeats heartbeats, LateCommits com
                     new Heartbeats(raft, quiet, timers, silence),
                     new LateCommits(raft));
         } catch (ReflectiveOperationException otherVersion) {
-            throw new LogException("the Raft library is not the version that this engine was made for", otherVersion);
+            throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.log.LogException;
 
-/** Reads one file of the log as Atomix wrote it, to the first byte that is not an intact record. */
+/** Scans one Atomix log segment up to the first byte that is not part of an intact record. */
 final class SegmentScan {
     static final int HEADER = 64;
     private static final int VERSION = 1;
@@ -27,11 +27,11 @@ final class SegmentScan {
 
     final Path file;
     final long first;
-    /** The place behind the last intact record, and whether anything but zeros is there. */
+    /** The offset after the last intact record, and whether only zeros follow it. */
     final int end;
 
     final boolean clean;
-    /** The first place behind {@link #end} at which there is an intact record after all; -1 when there is none. */
+    /** The first offset after {@link #end} at which an intact record follows, or -1 if there is none. */
     final int resumesAt;
 
     final long last;
@@ -49,7 +49,7 @@ final class SegmentScan {
         this.resumesAt = clean ? -1 : next(bytes, end);
     }
 
-    /** True for a file that was made but never got as far as its header: nothing in it was ever acknowledged. */
+    /** Returns whether the file was created but its header never written. Nothing in such a file was acknowledged. */
     static boolean unborn(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return isZero(in.readNBytes(HEADER), 0) && isZero(in.readAllBytes(), 0);
@@ -81,7 +81,7 @@ final class SegmentScan {
         return new SegmentScan(file, first, reading, bytes);
     }
 
-    /** In pieces: Java would keep a buffer of the size of the file for as long as this thread lives. */
+    /** Reads in chunks, because the JDK would otherwise cache a file-sized buffer for the lifetime of this thread. */
     private static byte[] read(Path file) throws IOException {
         byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
         try (InputStream in = Files.newInputStream(file)) {
@@ -121,7 +121,7 @@ final class SegmentScan {
         }
     }
 
-    /** The length of the record at {@code position}; 0 when there is none, or it is damaged. */
+    /** Returns the length of the record at {@code position}, or 0 if it is missing or corrupt. */
     private static int intact(byte[] bytes, int position, int entryBytes) {
         try {
             ByteBuffer in = ByteBuffer.wrap(bytes).position(position);
@@ -138,7 +138,10 @@ final class SegmentScan {
         }
     }
 
-    /** Where the record after a damaged one is intact, when the damaged one's length is. */
+    /**
+     * Returns the offset of an intact record that follows a corrupt one, or -1. Relies on the corrupt record's length
+     * field.
+     */
     private static int next(byte[] bytes, int position) {
         if (position + RECORD_HEADER > bytes.length) {
             return -1;
@@ -151,7 +154,7 @@ final class SegmentScan {
         return following + RECORD_HEADER <= bytes.length && intact(bytes, following, bytes.length) > 0 ? following : -1;
     }
 
-    /** By the page, which Java compares many bytes at a time: nearly all of a file is zeros that were never written to. */
+    /** Compares page by page, which the JDK vectorizes. Most of a file usually consists of unwritten zeros. */
     private static boolean isZero(byte[] bytes, int from) {
         for (int i = from; i < bytes.length; i += ZEROS.length) {
             int length = Math.min(ZEROS.length, bytes.length - i);

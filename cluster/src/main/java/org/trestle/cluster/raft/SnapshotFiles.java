@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.log.StateMachine;
 
-/** Atomix's store of snapshots, with new ones that are never in memory as a whole. */
+/** Atomix's snapshot store, changed so that a new snapshot is never completely in memory. */
 final class SnapshotFiles extends SnapshotStore {
     private static final String UNFINISHED = ".part";
 
@@ -23,7 +23,7 @@ final class SnapshotFiles extends SnapshotStore {
     private final RaftStorage storage;
     private final ReplicatedMachine replica;
 
-    /** Writes to the disk. */
+    /** A task that writes to disk. */
     interface Writing {
         void run() throws IOException;
     }
@@ -52,13 +52,13 @@ final class SnapshotFiles extends SnapshotStore {
                 this, descriptor, folder.resolve(name + UNFINISHED), folder.resolve(name + ".snapshot"));
     }
 
-    /** Whether there is one that holds as much. */
+    /** Returns whether a snapshot at this index or a later one exists. */
     boolean has(long index) {
         Snapshot newest = getCurrentSnapshot();
         return newest != null && newest.index() >= index;
     }
 
-    /** How much other nodes have sent, to see whether more comes. */
+    /** Returns the total snapshot bytes received from other nodes, which shows whether a transfer makes progress. */
     long arrived() {
         return arrived.get();
     }
@@ -71,7 +71,7 @@ final class SnapshotFiles extends SnapshotStore {
         return replica.captured();
     }
 
-    /** Done on a thread of its own; a failure stops the process. */
+    /** Runs the task on a new thread. A failure stops the process. */
     CompletableFuture<Void> inBackground(Writing writing) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         new Thread(
@@ -81,7 +81,8 @@ final class SnapshotFiles extends SnapshotStore {
                                 done.complete(null);
                             } catch (ClosedChannelException closed) {
                                 done.completeExceptionally(
-                                        closed); // with the log: what is there is deleted at the next start
+                                        closed); // closed together with the log; the partial file is deleted at the
+                                // next start
                             } catch (IOException | RuntimeException failure) {
                                 done.completeExceptionally(replica.unwritten(failure));
                             }

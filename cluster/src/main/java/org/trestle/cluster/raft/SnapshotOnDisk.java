@@ -24,18 +24,21 @@ import org.trestle.cluster.disk.Durable;
 import org.trestle.cluster.log.StateMachine;
 
 /**
- * One snapshot in the file that Atomix would make of it, written in pieces: Atomix itself holds a snapshot in memory up to
- * three times while it makes or receives it. What a leader sends is appended as it arrives. Of this node's own, Atomix
- * writes the sessions, and the state follows on a thread of its own while further commands are applied.
+ * A snapshot that is streamed to a file in Atomix's format. Atomix alone holds up to three copies of a snapshot in
+ * memory while creating or receiving it. Chunks from a leader are appended as they arrive. For a local snapshot, Atomix
+ * writes its sessions, and a separate thread appends the state while further commands are applied.
  */
 final class SnapshotOnDisk extends Snapshot {
-    /** Where Atomix keeps the mark that a snapshot is whole, the length of its content, and of the machine's part. */
+    /**
+     * Offsets in Atomix's format of the completion flag, the content length, and the length of the state machine's
+     * part.
+     */
     private static final int LOCKED_AT = 20;
 
     private static final int CONTENT_AT = SnapshotDescriptor.BYTES;
     private static final int PART_AT = CONTENT_AT + 4;
 
-    /** Bytes that a leader has sent between two flushes, so that the last one does not hold up the Raft thread. */
+    /** Received bytes between two flushes, so that the final flush does not block the Raft thread for long. */
     private static final int FLUSH = 8 << 20;
 
     private final SnapshotFiles files;
@@ -46,7 +49,7 @@ final class SnapshotOnDisk extends Snapshot {
     private volatile CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
     private long unflushed;
 
-    /** Written as {@code file}, which becomes {@code whole} at the end. */
+    /** Writes to {@code file}, which is renamed to {@code whole} on completion. */
     SnapshotOnDisk(SnapshotFiles files, SnapshotDescriptor descriptor, Path file, Path whole) {
         super(descriptor, files);
         this.whole = whole;
@@ -74,7 +77,10 @@ final class SnapshotOnDisk extends Snapshot {
         return openWriter(new SnapshotWriter(HeapBuffer.allocate(4096, Integer.MAX_VALUE), this), descriptor);
     }
 
-    /** What has gone through the writer, a piece of what a leader sends or Atomix's part of our own, goes into the file. */
+    /**
+     * Appends the writer's content to the file. It is either a chunk from the leader or Atomix's part of a local
+     * snapshot.
+     */
     @Override
     protected void closeWriter(SnapshotWriter writer) {
         super.closeWriter(writer);
@@ -136,7 +142,10 @@ final class SnapshotOnDisk extends Snapshot {
         channel.force(true);
     }
 
-    /** Atomix calls this ten seconds after {@link #persist}, and drops the log behind the snapshot right afterwards. */
+    /**
+     * Atomix calls this ten seconds after {@link #persist}, and then immediately deletes the entries that the snapshot
+     * covers.
+     */
     @Override
     public Snapshot complete() {
         written.join();
@@ -144,7 +153,7 @@ final class SnapshotOnDisk extends Snapshot {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);
             channel.close();
-            if (!files.has(index())) { // else Atomix deletes this one
+            if (!files.has(index())) { // otherwise Atomix deletes this snapshot
                 file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
                 Durable.force(whole.resolveSibling(""));
             }

@@ -14,14 +14,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.trestle.cluster.log.LogException;
 
-/** Reads a snapshot file in pieces: what Atomix wrote, and our own part with its checksum. */
+/** Verifies a snapshot file by streaming Atomix's part and Trestle's checksummed part. */
 final class SnapshotScan {
     private static final int HEADER = 64;
     private static final int LOCKED_AT = 20;
     private static final int SESSION_LONGS = 7;
 
     final long index;
-    /** False for one that was never finished; Atomix deletes it. */
+    /** False for an unfinished snapshot, which Atomix deletes. */
     final boolean complete;
 
     private SnapshotScan(long index, boolean complete) {
@@ -65,7 +65,7 @@ final class SnapshotScan {
                     file, at.position, "a part of " + length + " bytes where " + (end - at.position) + " are left");
         }
         names(file, at, in);
-        in.skipNBytes(in.readInt()); // the machine's configuration
+        in.skipNBytes(in.readInt()); // the service configuration
         names(file, at, in);
         in.skipNBytes(8 + 8);
         for (int sessions = in.readInt(); sessions > 0; sessions--) {
@@ -90,7 +90,7 @@ final class SnapshotScan {
         in.skipNBytes(8);
         long position = at.position;
         if (!string(in).equals(MachineType.NAME) || !string(in).equals(MachineType.SERVICE)) {
-            throw damaged(file, position, "it is of another machine");
+            throw damaged(file, position, "it belongs to a different state machine");
         }
     }
 
@@ -102,7 +102,7 @@ final class SnapshotScan {
         return new LogException(file + " is damaged at position " + position + ": " + how + "." + DiskCheck.ADVICE);
     }
 
-    /** Knows how far it has been read. */
+    /** An input stream that tracks its position. */
     private static final class Positioned extends FilterInputStream {
         private long position;
 

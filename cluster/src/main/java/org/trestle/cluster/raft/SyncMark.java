@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * How far the log is known to be on disk, kept beside it. It tells an entry that was never acknowledged, and may be cut
- * off when it is torn, from one that was acknowledged and must be there. It is written without waiting for the disk:
- * after a loss of power it may say less than the truth, never more.
+ * Stores, beside the log, the index up to which the log is known to be on disk. It distinguishes a torn entry that was
+ * never acknowledged, which may be truncated, from an acknowledged one, which must be present. The mark is written
+ * without fsync, so after a power failure it may be too low, but never too high.
  */
 final class SyncMark implements AutoCloseable {
     static final String FILE = "synced";
@@ -27,7 +27,7 @@ final class SyncMark implements AutoCloseable {
         file = FileChannel.open(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    /** The mark in {@code directory}; 0 when there is none that can be read. */
+    /** Returns the mark in {@code directory}, or 0 if it is missing or unreadable. */
     static long read(Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         byte[] bytes = Files.exists(path) ? Files.readAllBytes(path) : new byte[0];

@@ -1,7 +1,7 @@
 /**
- * The replicated log on bare Atomix Raft: decides how entries are ordered, stored and acknowledged, and guards Atomix
- * against what it is known to do wrong. The only package that sees Atomix; imports {@code api}, {@code log},
- * {@code time} and {@code transport}.
+ * The replicated log, built directly on Atomix Raft. It determines how entries are ordered, stored and acknowledged,
+ * and guards against Atomix's known defects. This is the only package that uses Atomix. Imports {@code api},
+ * {@code log}, {@code time} and {@code transport}.
  */
 @NullMarked
 package org.trestle.cluster.raft;

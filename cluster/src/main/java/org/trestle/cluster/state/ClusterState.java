@@ -33,9 +33,9 @@ import org.trestle.cluster.api.TablesImage;
 import org.trestle.cluster.log.StateMachine;
 
 /**
- * The machine behind the log, and the views that a node reads. Changing it is the log's business, one entry at a time;
- * reading it is free from any thread, and sees each entry's effect on a table, an account or a component as a whole.
- * Events are told on the applying thread, in log order, after all views have changed.
+ * The replicated state machine and the views that a node reads. Only the log modifies it, one entry at a time. Any
+ * thread may read it and sees each entry's effect on a table, an account or a component atomically. Listeners are
+ * notified on the apply thread, in log order, after all views have been updated.
  */
 public final class ClusterState implements StateMachine {
     private static final Logger log = LoggerFactory.getLogger(ClusterState.class);
@@ -53,7 +53,7 @@ public final class ClusterState implements StateMachine {
         this(Long.MAX_VALUE);
     }
 
-    /** {@code heap}: the bytes that this process may use, so that a state which is too big for it is refused in words. */
+    /** @param heap the maximum heap of this process in bytes, used to reject an oversized state with a clear message */
     public ClusterState(long heap) {
         this.heap = heap;
     }
@@ -66,7 +66,7 @@ public final class ClusterState implements StateMachine {
                 reply = run(index, CommandCodec.decode(command));
             } catch (IOException malformed) {
                 log.warn("index={} command rejected: {}", index, malformed.getMessage());
-                reply = new Reply(Reply.Status.REJECTED, index, "not a command: " + malformed.getMessage());
+                reply = new Reply(Reply.Status.REJECTED, index, "malformed command: " + malformed.getMessage());
             }
             appliedIndex = index;
             return reply.encode();
@@ -128,7 +128,7 @@ public final class ClusterState implements StateMachine {
         return Reply.of(Reply.Status.DEPOSED, index);
     }
 
-    /** {@code isBack}: it begins its next epoch with this entry. */
+    /** {@code isBack} is true if this entry starts the node's next epoch. */
     private Reply node(NodeId node, NodeView.Outcome outcome, boolean isBack) {
         return node(node, outcome, heir(node), isBack);
     }
@@ -144,7 +144,9 @@ public final class ClusterState implements StateMachine {
         return outcome.reply();
     }
 
-    /** Who goes on with the sessions of a node that has ended; null when they end with it. */
+    /**
+     * Returns the standby that takes over the sessions of a node whose epoch has ended, or null if the sessions end.
+     */
     private @Nullable NodeId heir(NodeId node) {
         Heir heir = StateHeirs.read(tables.table(StateBudget.TABLE).get(StateHeirs.key(node)));
         return heir != null
@@ -162,17 +164,20 @@ public final class ClusterState implements StateMachine {
         budget.level(level());
     }
 
-    /** What the state takes, and may take. Any thread. */
+    /** Returns the size and the limit of the state. Thread-safe. */
     public StateUse use() {
         return budget.use();
     }
 
-    /** The level of what all members understand; see {@link Levels}. Any thread. */
+    /** Returns the feature level that all members support; see {@link Levels}. Thread-safe. */
     public int level() {
         return Levels.least(nodes.members(), tables.table(StateBudget.TABLE));
     }
 
-    /** Writes that the member bears so much, and its level; with the rows of those that were removed taken out. Null when it is known. */
+    /**
+     * Returns a change that records the member's memory limit and feature level and deletes the rows of removed
+     * members, or null if nothing would change.
+     */
     public @Nullable Change bears(NodeId member, long bytes) {
         SortedRows rows = tables.table(StateBudget.TABLE);
         Row known = rows.get(StateBudget.key(member));
@@ -199,7 +204,7 @@ public final class ClusterState implements StateMachine {
         image().write(out);
     }
 
-    /** Shares the tables with the machine, which go on as other trees. */
+    /** Takes a snapshot without copying the tables, which are immutable trees. */
     @Override
     public Image image() {
         synchronized (applying) {
@@ -210,7 +215,7 @@ public final class ClusterState implements StateMachine {
         }
     }
 
-    /** A damaged snapshot changes nothing. Listeners are told the differences that it makes. */
+    /** Restores a snapshot and notifies listeners of the differences. A corrupt snapshot changes nothing. */
     @Override
     public void restore(long index, DataInput in) throws IOException {
         Snapshot snapshot = Snapshot.read(in, tables.tables(), heap);
@@ -219,7 +224,10 @@ public final class ClusterState implements StateMachine {
         }
     }
 
-    /** Forgets everything, told as a difference: for a node whose log is gone. Only between two logs. */
+    /**
+     * Clears the state and notifies listeners of the differences. Call only after one log has been discarded and before
+     * the next is opened.
+     */
     public void reset() {
         synchronized (applying) {
             replace(0, Snapshot.EMPTY);
@@ -239,7 +247,7 @@ public final class ClusterState implements StateMachine {
         appliedIndex = index;
     }
 
-    /** The digest together with the index that it belongs to. Commands go on being applied while it is made. */
+    /** Returns the digest and its log index. Commands continue to be applied while it is computed. */
     public StateFingerprint fingerprint() {
         Image image;
         long index;
@@ -265,12 +273,14 @@ public final class ClusterState implements StateMachine {
         }
     }
 
-    /** The last entry whose effects are visible here and have been told; 0 at first and after {@link #reset}. */
+    /**
+     * Returns the last entry that is visible and has been reported to listeners; 0 initially and after {@link #reset}.
+     */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** All tables at one place in the log. Any thread. */
+    /** Returns a snapshot of all tables at one log index. Thread-safe. */
     public TablesImage tablesImage() {
         synchronized (applying) {
             return new Rows(appliedIndex, tables.tables());
@@ -299,17 +309,17 @@ public final class ClusterState implements StateMachine {
         }
     }
 
-    /** The names of the tables that have a row. */
+    /** Returns the names of the non-empty tables. */
     public Set<String> tableNames() {
         return new TreeSet<>(tables.tables().keySet());
     }
 
-    /** The members, those that are down included, ordered by cluster address; no two have the same id or address. */
+    /** Returns all members, including those that are down, ordered by cluster address. IDs and addresses are unique. */
     public List<MemberRecord> members() {
         return nodes.members();
     }
 
-    /** The member with this id, or null when it is none. */
+    /** Returns the member with this ID, or null. */
     public @Nullable MemberRecord member(NodeId id) {
         for (MemberRecord member : nodes.members()) {
             if (member.id().equals(id)) {
@@ -335,7 +345,7 @@ public final class ClusterState implements StateMachine {
         return tables;
     }
 
-    /** Nobody is connected. */
+    /** Returns whether no client or component is connected to any node. */
     @Override
     public boolean isAtRest() {
         return sessions.isEmpty();

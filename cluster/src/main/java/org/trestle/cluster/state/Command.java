@@ -4,8 +4,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What the log carries. Claims carry the epoch in which their node made them: one that was on its way while its node was
- * declared lost comes too late, even when the node is up again by then.
+ * A command in the replicated log. Claims carry the epoch of the node that made them. A claim that was in flight when
+ * its node was declared lost is therefore rejected, even if the node is up again.
  */
 sealed interface Command {
     record Write(Change change) implements Command {}
@@ -13,23 +13,23 @@ sealed interface Command {
     /** A write that takes effect only while {@code epoch} of the node lasts. Requires feature level 5. */
     record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
 
-    /** Applies the {@code pieces} of one change, which lie in the table {@link Staged#TABLE}, as if they were one. */
+    /** Atomically applies a change whose {@code pieces} are stored in {@link Staged#TABLE}. */
     record WriteStaged(String name, int pieces) implements Command {}
 
     record Bind(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)
             implements Command {}
 
     /**
-     * A claim that takes nobody's place, but that of one session.
+     * A bind that fails if the JID is in use, except by one given session.
      *
-     * @param instead the session that may be replaced; the claiming one itself when there is none
+     * @param instead the session that may be replaced, or the binding session itself if there is none
      */
     record BindFree(Bind bind, String instead) implements Command {}
 
     record Update(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)
             implements Command {}
 
-    /** The session goes on with this node, whichever had it. */
+    /** Moves a session to this node, regardless of its current owner. */
     record Move(NodeId node, long epoch, String account, String resource, String session) implements Command {}
 
     /**
@@ -44,7 +44,7 @@ sealed interface Command {
 
     record Detach(String domain, String connection) implements Command {}
 
-    /** The node starts a new epoch; nothing of its former one is left. */
+    /** Starts a new epoch of the node and ends everything that belonged to its previous epoch. */
     record NodeUp(MemberRecord member) implements Command {}
 
     /**
@@ -53,9 +53,9 @@ sealed interface Command {
      */
     record NodeRecovered(MemberRecord member) implements Command {}
 
-    /** The others have declared the node lost, as it was in {@code epoch}. */
+    /** Declares the node lost in {@code epoch}. */
     record NodeLost(NodeId node, long epoch) implements Command {}
 
-    /** The node is no member any more, and never will be again under this id. */
+    /** Removes the node permanently. Its ID can never be a member again. */
     record NodeGone(NodeId node) implements Command {}
 }

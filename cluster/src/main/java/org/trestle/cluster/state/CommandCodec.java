@@ -13,7 +13,7 @@ import java.util.List;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.state.Wire.MalformedException;
 
-/** A command as bytes: version, kind, fields. */
+/** Encodes a command as version, kind and fields. */
 final class CommandCodec {
     static final int VERSION = 1;
 
@@ -121,7 +121,7 @@ final class CommandCodec {
             if (op.expected() < Change.ANY) {
                 throw new IllegalArgumentException("no row has the version " + op.expected());
             }
-            // One more than the version, so that ANY is 0 and needs no sign.
+            // Stored as version + 1, so that ANY becomes 0 and needs no sign.
             Wire.number(out, op.expected() + 1);
             out.writeBoolean(op.delete());
             if (!op.delete()) {
@@ -152,10 +152,13 @@ final class CommandCodec {
         Wire.bytes(out, Limits.bytes("the attributes", attributes, Limits.ATTRIBUTES_BYTES));
     }
 
-    /** Fails on anything that {@link #encode} does not write, with a message that says what. */
+    /**
+     * Decodes a command. Rejects anything that {@link #encode} cannot have written, with a message that names the
+     * problem.
+     */
     static Command decode(byte[] command) throws IOException {
         if (command.length > Limits.COMMAND_BYTES) {
-            throw new MalformedException("a command of " + command.length + " bytes");
+            throw new MalformedException("command too large: " + command.length + " bytes");
         }
         ByteArrayInputStream bytes = new ByteArrayInputStream(command);
         DataInputStream in = new DataInputStream(bytes);
@@ -194,7 +197,7 @@ final class CommandCodec {
             case NODE_UP -> new Command.NodeUp(Wire.member(in));
             case NODE_LOST -> new Command.NodeLost(Wire.node(in), epoch(in));
             case NODE_GONE -> new Command.NodeGone(Wire.node(in));
-            default -> throw new MalformedException("command kind " + kind);
+            default -> throw new MalformedException("unknown command kind " + kind);
         };
     }
 

@@ -3,23 +3,23 @@ package org.trestle.cluster.state;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.NodeId;
 
-/** Knows how far the other nodes have come in the log. */
+/** Waits until the other nodes have applied the log up to a given index. */
 @FunctionalInterface
 public interface Everywhere {
 
     /**
-     * The same, also for the node from which the entry takes something, when that one cannot be reached: until it serves no more,
-     * two would have it.
+     * Like {@link #everywhere(long)}, but also waits for the previous owner of a claim if it is unreachable. Until that
+     * node stops serving, there would be two owners.
      */
     default CompletionStage<Void> everywhere(long index, NodeId owner) {
         return everywhere(index);
     }
 
     /**
-     * Completes when this node and every other member that can be reached has applied the entry at {@code index} and told
-     * its listeners. How long a member counts that cannot be reached is left to who answers: one that waits until such a
-     * member is declared lost never lets two nodes serve one Jid; one that waits less answers a login sooner. Fails with
-     * {@link org.trestle.cluster.api.ClusterUnavailableException} when this node loses the cluster meanwhile.
+     * Completes when this node and every other reachable member have applied the entry at {@code index} and notified
+     * their listeners. The implementation decides how long to wait for an unreachable member: waiting until it is
+     * declared lost guarantees that two nodes never serve one JID, while a shorter wait completes logins sooner. Fails
+     * with {@link org.trestle.cluster.api.ClusterUnavailableException} if this node loses quorum in the meantime.
      */
     CompletionStage<Void> everywhere(long index);
 }

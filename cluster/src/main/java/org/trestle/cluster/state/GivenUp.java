@@ -3,9 +3,9 @@ package org.trestle.cluster.state;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Claims whose outcome was unknown when their caller was told that they failed: they are given back if they show up. */
+/** Claims that were reported as failed while their outcome was unknown. They are released if they are applied later. */
 final class GivenUp {
-    /** So many are remembered; the oldest are forgotten first, and end when the node is up anew. */
+    /** The oldest claims beyond this limit are forgotten. They end when the node starts a new epoch. */
     static final int LIMIT = 10_000;
 
     private final Object guard = new Object();
@@ -20,7 +20,7 @@ final class GivenUp {
         }
     }
 
-    /** True once for a session that was added. */
+    /** Removes the session and returns whether it was present. */
     boolean take(String session) {
         synchronized (guard) {
             return sessions.remove(session);

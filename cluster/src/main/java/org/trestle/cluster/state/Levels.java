@@ -9,15 +9,16 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 
 /**
- * What members of different releases all understand. A release that brings a kind of command, other {@link Limits}, or frames that
- * others have to know, has the next level, and uses what is new only while {@link ClusterState#level} is as high: an older member would decide otherwise. A member that
- * says nothing has the first level.
+ * Feature levels keep members of different releases compatible. A release that adds a command kind, changes
+ * {@link Limits}, or adds frames that peers must understand gets the next level. It uses the new feature only while
+ * {@link ClusterState#level} is at least that high, because an older member would compute a different state. A member
+ * without a recorded level has level 1.
  */
 final class Levels {
-    /** Sessions can wait for their clients, and move ({@link StateHeirs}). */
+    /** From this level on, sessions can wait on a standby and move between nodes ({@link StateHeirs}). */
     static final int HEIRS = 2;
 
-    /** Of this release. */
+    /** The level of this release. */
     static final int OWN = Cluster.RESOURCE_LIMITS;
 
     private static final int FIRST = 1;
@@ -29,7 +30,7 @@ final class Levels {
         return PREFIX + member;
     }
 
-    /** Adds what the others have to know of a member with this level; false when they know it. */
+    /** Adds a write of the member's level to the change. Returns false if that level is already recorded. */
     static boolean say(Change.Builder change, SortedRows rows, NodeId member, int level) {
         if (of(rows.get(key(member))) == level) {
             return false;
@@ -38,7 +39,7 @@ final class Levels {
         return true;
     }
 
-    /** The lowest of these members. */
+    /** Returns the lowest level among the members. */
     static int least(List<MemberRecord> members, SortedRows rows) {
         return members.stream()
                 .mapToInt(member -> of(rows.get(key(member.id()))))

@@ -3,11 +3,11 @@ package org.trestle.cluster.state;
 import java.nio.charset.StandardCharsets;
 
 /**
- * How big replicated things may be. The facades refuse what is bigger with {@link IllegalArgumentException} before it is
- * sent; the machine refuses it again, so all nodes of a cluster must have the same limits.
+ * Size limits of replicated data. The facades reject oversized input with {@link IllegalArgumentException} before
+ * sending it. The state machine checks it again, so all nodes of a cluster must have the same limits.
  */
 public final class Limits {
-    /** Bytes of one encoded command: as many as the log takes. */
+    /** Maximum size of an encoded command, equal to the limit of the log. */
     public static final int COMMAND_BYTES = 512 << 10;
 
     /** Bytes of a table's name. */
@@ -16,13 +16,13 @@ public final class Limits {
     /** Bytes of a row's key. */
     public static final int KEY_BYTES = 4 << 10;
 
-    /** Bytes of a row's value: leaves room for its key in one command. */
+    /** Maximum size of a row's value. It leaves room for the key in one command. */
     public static final int VALUE_BYTES = 500 << 10;
 
     /** Writes in one change. */
     public static final int CHANGE_OPS = 10_000;
 
-    /** Tables that have a row. */
+    /** Maximum number of non-empty tables. */
     public static final int TABLES = 256;
 
     /** Rows of all tables. */
@@ -31,13 +31,15 @@ public final class Limits {
     /** Bytes of all keys and values. */
     public static final long ROWS_BYTES = 1L << 30;
 
-    /** Bytes of an account, a component's domain, or a resource (RFC 7622: 1023 a part, two parts and the at sign). */
+    /**
+     * Maximum size of an account, a component domain or a resource (RFC 7622: two parts of 1023 bytes and the at sign).
+     */
     public static final int NAME_BYTES = 2047;
 
-    /** Bytes of the identity of a session or connection. */
+    /** Maximum size of a session or connection ID. */
     public static final int SESSION_BYTES = 256;
 
-    /** Bytes of what a session publishes with its binding. */
+    /** Maximum size of a binding's attributes. */
     public static final int ATTRIBUTES_BYTES = 16 << 10;
 
     /** Bindings in the cluster. */
@@ -52,10 +54,13 @@ public final class Limits {
     /** Connections of one component. */
     public static final int CONNECTIONS = 64;
 
-    /** Members, those that are down included. */
+    /** Maximum number of members, including those that are down. */
     public static final int MEMBERS = 64;
 
-    /** Removed nodes that are remembered, so that what they still send is refused; the oldest are forgotten first. */
+    /**
+     * Number of removed nodes that are remembered so that their messages can be rejected. The oldest are forgotten
+     * first.
+     */
     public static final int REMOVED = 1_024;
 
     private Limits() {}
@@ -65,9 +70,9 @@ public final class Limits {
             throw new IllegalArgumentException(what + " is empty");
         }
         if (hasSurrogate(value) && !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
-            throw new IllegalArgumentException(what + " has half a surrogate pair");
+            throw new IllegalArgumentException(what + " contains an unpaired surrogate");
         }
-        // A char is at most three bytes, so most texts need no second look.
+        // A char encodes to at most three bytes, so most strings need not be encoded for this check.
         if (value.length() > limit / 3 && value.getBytes(StandardCharsets.UTF_8).length > limit) {
             throw new IllegalArgumentException(what + " has more than " + limit + " bytes");
         }

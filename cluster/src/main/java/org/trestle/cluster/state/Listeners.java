@@ -6,7 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Subscription;
 
-/** Who listens to one kind of change. A listener that fails is logged once, stays, and does not keep others from theirs. */
+/**
+ * The listeners for one kind of change. A listener that throws is logged once, stays registered, and does not affect
+ * the others.
+ */
 final class Listeners<L> {
     private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
@@ -31,7 +34,7 @@ final class Listeners<L> {
         return entries.isEmpty();
     }
 
-    /** On the applying thread only. */
+    /** Must be called on the apply thread. */
     void tell(Consumer<L> event) {
         for (Entry<L> entry : entries) {
             try {

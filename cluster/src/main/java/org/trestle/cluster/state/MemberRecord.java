@@ -4,11 +4,11 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What the cluster remembers of a member. No two records have the same id or the same cluster address.
+ * The replicated record of a member. IDs and cluster addresses are unique.
  *
- * @param name what operators call the node; not empty
- * @param cluster where the other members reach it
- * @param client where its clients connect
+ * @param name the node's name for operators; not empty
+ * @param cluster the address at which other members reach it
+ * @param client the address to which its clients connect
  */
 public record MemberRecord(NodeId id, String name, NodeAddress cluster, NodeAddress client) {
     public MemberRecord {

@@ -4,32 +4,35 @@ import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Row;
 
-/** What the state takes in memory, and how much of it a node bears. Measured; the machine counts by it, so it never changes. */
+/**
+ * Estimates the heap usage of the state and how much state a node can hold. The constants were measured. The state
+ * machine's decisions depend on them, so they must never change.
+ */
 public final class Memory {
-    /** What a node has in memory when the state is empty: classes, connections, what is read of the log. */
+    /** Heap usage of a node with an empty state: classes, connections and log buffers. */
     private static final long NODE = 80L << 20;
 
-    /** The least that the state may take, however small the heap is. */
+    /** The minimum state limit, however small the heap is. */
     private static final long LEAST = 8L << 20;
 
-    /** A row with its place in the tree and what is kept beside it by key. */
+    /** Overhead of a row, including its tree node and the data cached under its key. */
     private static final int ROW = 200;
 
     private static final int BINDING = 400;
 
     private Memory() {}
 
-    /** How much state a node admits for which the JVM allows {@code heap} bytes: the collector needs the rest. */
+    /** Returns the state limit for a maximum heap of {@code heap} bytes. The garbage collector needs the remainder. */
     public static long admitted(long heap) {
         return Math.min(Limits.ROWS_BYTES, Math.max(LEAST, (heap - NODE) / 10 * 6));
     }
 
-    /** How much state such a node can load at all. */
+    /** Returns the size of the largest state that a node with this heap can load. */
     static long loadable(long heap) {
         return Math.max(LEAST, (heap - NODE / 2) / 10 * 8);
     }
 
-    /** The heap with which a node admits {@code state}. */
+    /** Returns the heap size that a state limit of {@code state} bytes requires. */
     public static long heapFor(long state) {
         return state / 6 * 10 + NODE;
     }

@@ -3,20 +3,20 @@ package org.trestle.cluster.state;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * In which epoch a node is. An epoch begins with the log index of the entry that says that the node is up, and ends
- * when the node is declared lost, removed, or up again. Reads are lock-free, from any thread.
+ * The current epoch of each node. An epoch is numbered by the log index of the node's "up" entry, and ends when the
+ * node is declared lost, is removed, or comes up again. Reads are lock-free and thread-safe.
  */
 public interface NodeEpochs {
 
-    /** The node's last epoch, also when it is over; 0 when it was never up. */
+    /** Returns the node's latest epoch, even if it has ended, or 0 if the node was never up. */
     long epoch(NodeId node);
 
-    /** Whether the node is up, as the log says: it has an epoch that is not over. */
+    /** Returns whether the node has an epoch that has not ended according to the log. */
     boolean up(NodeId node);
 
     /**
-     * Whether a frame that {@code sender} sent in {@code frameEpoch} may be heeded: not when that epoch is over. An epoch
-     * newer than what this node has applied is accepted, for the sender may be ahead of it.
+     * Returns whether a frame that {@code sender} sent in {@code frameEpoch} may be processed, which is false once that
+     * epoch has ended. An epoch that this node has not applied yet is accepted, because the sender may be ahead.
      */
     boolean accepts(NodeId sender, long frameEpoch);
 }

@@ -2,15 +2,15 @@ package org.trestle.cluster.state;
 
 import org.trestle.cluster.api.NodeId;
 
-/** Changes of the members, in log order, on the thread that applies the log after the view has changed: must not block. */
+/** Receives member changes in log order on the apply thread, after the view has been updated. Must not block. */
 public interface NodeListener {
 
-    /** A member is there for the first time, or has started a new epoch, perhaps with another address. */
+    /** A member came up for the first time or started a new epoch, possibly with a different address. */
     default void up(MemberRecord member, long epoch) {}
 
     /** A member was declared lost; it stays a member. */
     default void lost(MemberRecord member, long index) {}
 
-    /** A node is no member any more: removed, or replaced by another one with its cluster address. */
+    /** A node is no longer a member. It was removed, or replaced by another node with the same cluster address. */
     default void gone(NodeId node) {}
 }

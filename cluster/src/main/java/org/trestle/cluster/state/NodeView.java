@@ -13,14 +13,14 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
-/** Members and node epochs. One writer, any reader. */
+/** Members and their epochs. One thread writes; any thread may read. */
 final class NodeView implements NodeEpochs {
 
     /**
-     * What is known of a node.
+     * The state of one node.
      *
-     * @param lostAt index of the entry that last declared it lost or removed it, 0 when none did
-     * @param member null when it was removed
+     * @param lostAt the index of the last entry that declared it lost or removed it, or 0
+     * @param member null if it was removed
      */
     record NodeRecord(
             NodeId node, long epoch, long lostAt, @Nullable MemberRecord member) {
@@ -38,10 +38,11 @@ final class NodeView implements NodeEpochs {
     final Listeners<NodeListener> listeners = new Listeners<>();
 
     /**
-     * What an entry did, to be told when all views have changed.
+     * The effect of an entry, reported to listeners after all views have been updated.
      *
-     * @param ends whether an epoch is over, and with it what the node had
-     * @param begins the next one, once that is gone: nobody sends to a new epoch what is for a session of the last one
+     * @param ends whether an epoch has ended, together with the node's bindings
+     * @param begins starts the next epoch after those bindings are gone, so that stanzas for an old session are never
+     *     sent to the new epoch
      */
     record Outcome(Reply reply, boolean ends, Runnable begins, Runnable telling) {
         Outcome(Reply reply, boolean ends, Runnable telling) {
@@ -71,13 +72,16 @@ final class NodeView implements NodeEpochs {
         return record == null ? frameEpoch > 0 : frameEpoch >= record.epoch && frameEpoch > record.lostAt;
     }
 
-    /** Whether the node is up, and has been since {@code epoch} began. */
+    /** Returns whether the node is up and {@code epoch} is its current epoch. */
     boolean current(NodeId node, long epoch) {
         NodeRecord record = records.get(node);
         return record != null && record.up() && record.epoch == epoch;
     }
 
-    /** Whether the node is up, and was not declared lost since {@code epoch} began: it may have begun others. */
+    /**
+     * Returns whether the node is up and has not been declared lost since {@code epoch} began. It may have started
+     * later epochs.
+     */
     boolean unbroken(NodeId node, long epoch) {
         NodeRecord record = records.get(node);
         return record != null && record.up() && record.lostAt < epoch;
@@ -94,7 +98,7 @@ final class NodeView implements NodeEpochs {
                 .toList();
     }
 
-    /** In the order of the ids, removed ones included: what a snapshot holds. */
+    /** Returns all records for a snapshot, including removed nodes, ordered by ID. */
     List<NodeRecord> content() {
         return records.values().stream()
                 .sorted(Comparator.comparing(NodeRecord::node))
@@ -148,7 +152,7 @@ final class NodeView implements NodeEpochs {
         if (old != null && old.member == null) {
             return Outcome.none(Status.NOTHING, index, "");
         }
-        // A node that is not known may still be about to say that it is up: its removal is remembered all the same.
+        // Record the removal even of an unknown node, because its "up" entry may still be in flight.
         records.put(node, new NodeRecord(node, old == null ? 0 : old.epoch, index, null));
         refresh();
         return new Outcome(
@@ -157,7 +161,10 @@ final class NodeView implements NodeEpochs {
                 () -> listeners.tell(listener -> listener.gone(node)));
     }
 
-    /** Takes other content; the returned task tells what is different. Adds to {@code lost} whose epochs ended. */
+    /**
+     * Replaces the content and adds the nodes whose epochs ended to {@code lost}. The returned task notifies listeners
+     * of the differences.
+     */
     Runnable replace(List<NodeRecord> content, Set<NodeId> lost) {
         List<NodeRecord> before = content();
         Set<NodeId> kept = new HashSet<>();

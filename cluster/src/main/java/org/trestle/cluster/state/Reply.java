@@ -10,29 +10,29 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the machine answers to a command.
+ * The state machine's result for a command.
  *
  * @param index the log index of the entry
- * @param detail the conflicting row, the holder of the address, or why the command was rejected; may be empty
+ * @param detail the conflicting row, the owner of the address, or the reason for a rejection; may be empty
  */
 record Reply(Status status, long index, String detail) {
 
-    /** Each with its code, which never changes. */
+    /** The numeric codes must never change. */
     enum Status {
         APPLIED(0),
-        /** There was nothing to do: the session does not own the Jid any more, or that epoch of the node is over. */
+        /** The command had no effect, because the session no longer owns the JID or the node's epoch has ended. */
         NOTHING(1),
         /** A row was not as expected. */
         CONFLICT(2),
-        /** The node that claims was declared lost, or started anew, since. */
+        /** The claiming node has since been declared lost or has started a new epoch. */
         DEPOSED(3),
         /** Another member that is up has this cluster address. */
         ADDRESS_TAKEN(4),
         /** The node was removed. */
         REMOVED(5),
-        /** Not a command, or beyond the limits. */
+        /** The command is malformed or exceeds a limit. */
         REJECTED(6),
-        /** There is no room in the replicated state. */
+        /** The replicated state is full. */
         FULL(7);
 
         private final int code;
@@ -73,14 +73,14 @@ record Reply(Status status, long index, String detail) {
             DataInputStream in = new DataInputStream(new ByteArrayInputStream(reply));
             int code = in.readUnsignedByte();
             long index = Wire.number(in, Long.MAX_VALUE);
-            int left = in.available(); // to read all would take a buffer of 8 KiB for each answer
+            int left = in.available(); // readAllBytes() would allocate 8 KiB per reply
             String detail = new String(reply, reply.length - left, left, StandardCharsets.UTF_8);
             Status status = Status.of(code);
             return status == null
-                    ? new Reply(Status.REJECTED, index, "unknown answer " + code)
+                    ? new Reply(Status.REJECTED, index, "unknown reply status " + code)
                     : new Reply(status, index, detail);
         } catch (IOException notAReply) {
-            return new Reply(Status.REJECTED, 0, "not an answer: " + notAReply.getMessage());
+            return new Reply(Status.REJECTED, 0, "malformed reply: " + notAReply.getMessage());
         }
     }
 }

@@ -13,10 +13,10 @@ import org.trestle.cluster.api.Directory.Cause;
 import org.trestle.cluster.api.Directory.Listener;
 import org.trestle.cluster.api.NodeId;
 
-/** What is different between two contents of the session directory, told as if it had happened entry by entry. */
+/** Reports the differences between two versions of the session directory as if they had been applied entry by entry. */
 record SessionDifferences(SessionView.Content before, SessionView.Content after, Set<NodeId> lost) {
 
-    /** First all that ended, then all that began, both in the order of the log. */
+    /** Reports all removals and then all additions, each in log order. */
     void tell(Listeners<Listener> listeners) {
         if (listeners.isEmpty()) {
             return;
@@ -81,7 +81,7 @@ record SessionDifferences(SessionView.Content before, SessionView.Content after,
         return List.of(binding.account(), binding.resource());
     }
 
-    /** Whether both are one session, wherever it is. */
+    /** Returns whether both bindings belong to the same session, regardless of its node. */
     private static boolean isOne(Binding one, Binding other) {
         return one.index() == other.index() && one.session().equals(other.session());
     }

@@ -19,7 +19,9 @@ import org.trestle.cluster.api.Directory.Listener;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
-/** The session directory: immutable lists by account and by component. One writer, any reader. */
+/**
+ * The session directory, stored as immutable lists by account and by component. One thread writes; any thread may read.
+ */
 final class SessionView {
     private static final Comparator<Binding> BOUND_FIRST = Comparator.comparingLong(Binding::index);
     private static final Comparator<Attachment> ATTACHED_LAST =
@@ -36,7 +38,7 @@ final class SessionView {
     private int connections;
     final Listeners<Listener> listeners = new Listeners<>();
 
-    /** Everything, in the order of the log: what a snapshot holds. */
+    /** The whole directory in log order, as stored in a snapshot. */
     record Content(List<Binding> bindings, List<Attachment> attachments) {
         static final Content NONE = new Content(List.of(), List.of());
     }
@@ -75,7 +77,7 @@ final class SessionView {
         return image().get();
     }
 
-    /** The content as it is now, put in order when it is asked for. */
+    /** Captures the current content. Sorting is deferred until the supplier is called. */
     Supplier<Content> image() {
         List<List<Binding>> bound = List.copyOf(accounts.values());
         List<List<Attachment>> attached = List.copyOf(components.values());
@@ -108,7 +110,7 @@ final class SessionView {
         return Reply.of(Status.APPLIED, index);
     }
 
-    /** Answers {@link Status#CONFLICT} when another session has the Jid than the one that may be replaced. */
+    /** Returns {@link Status#CONFLICT} if the JID belongs to a session other than the one that may be replaced. */
     Reply bindFree(long index, Command.BindFree free) {
         Binding old = binding(free.bind().account(), free.bind().resource());
         return old == null || old.session().equals(free.instead())
@@ -203,8 +205,9 @@ final class SessionView {
     }
 
     /**
-     * Ends all that the node has, but with an heir its sessions wait there; the returned task tells it. What the node itself has
-     * kept for others ends, unless it {@code keeps} it: nobody else can go on with that.
+     * Removes the node's bindings and attachments. If there is a standby, the sessions wait there instead. Sessions
+     * that were already waiting on this node end unless {@code keeps} is set, because no other node has their replicas.
+     * The returned task notifies listeners.
      */
     Runnable end(NodeId node, @Nullable NodeId heir, boolean keeps) {
         List<Binding> left =
@@ -237,7 +240,10 @@ final class SessionView {
         };
     }
 
-    /** Takes other content; the returned task tells what is different. {@code lost}: nodes whose epoch ended meanwhile. */
+    /**
+     * Replaces the content. {@code lost} contains the nodes whose epochs have ended in the meantime. The returned task
+     * notifies listeners of the differences.
+     */
     Runnable replace(Content content, Set<NodeId> lost) {
         Content old = content();
         swap(accounts, group(content.bindings(), Binding::account, BOUND_FIRST));
@@ -258,7 +264,7 @@ final class SessionView {
         return all.stream().sorted(order).collect(Collectors.groupingBy(key, Collectors.toUnmodifiableList()));
     }
 
-    /** Key by key, so that readers never see less than what both contents have. */
+    /** Updates the view key by key, so that readers always see the keys that are in both versions. */
     private static <T> void swap(Map<String, List<T>> view, Map<String, List<T>> content) {
         view.putAll(content);
         view.keySet().retainAll(content.keySet());

@@ -8,21 +8,16 @@ import org.trestle.cluster.budget.Resource;
  * changing them requires a new feature level.
  */
 enum Share {
-    MESSAGES(
-            Resource.STATE_MESSAGES,
-            "messages that wait for users who are away",
-            50,
-            75,
-            0,
-            "they go when these users log in"),
+    MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
     BELONGINGS(
             Resource.STATE_ACCOUNT_DATA,
-            "rosters, block lists and what else belongs to users",
+            "rosters, block lists and other account data",
             50,
             80,
             0,
-            "\"xmpp user del\" removes a user with all"),
-    SESSIONS(Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "sessions that end make room"),
+            "\"xmpp user del\" removes a user and all their data"),
+    SESSIONS(
+            Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "space is freed when sessions end"),
     ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
     SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
     /** Exists from feature level 5. At lower levels rooms are charged to {@link #SETTINGS}. */

@@ -16,11 +16,14 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateUse;
 import org.trestle.cluster.state.Wire.MalformedException;
 
-/** All that the machine holds, as bytes: equal states give equal bytes, whatever way they came about. */
+/** The serialized form of the whole state machine. Equal states produce equal bytes, regardless of their history. */
 record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, List<NodeView.NodeRecord> nodes) {
     static final int VERSION = 1;
 
-    /** Before the identity of a session that waits. None begins so, and a release that knows no waiting ones finds nobody there. */
+    /**
+     * Prefix of the ID of a session that awaits resumption. No real ID starts with it, so a release without waiting
+     * sessions finds no such session.
+     */
     private static final String WAITING = "~";
 
     static final Snapshot EMPTY = new Snapshot(Map.of(), SessionView.Content.NONE, List.of());
@@ -67,8 +70,8 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
     }
 
     /**
-     * Rows that are the same in {@code known} are taken from there, so a state that goes on is not held twice. One that is too
-     * big for {@code heap} is read to its end all the same, to say how much memory it wants.
+     * Reads a snapshot. Unchanged rows are reused from {@code known}, so that they are not in memory twice. A snapshot
+     * that is too large for {@code heap} is still read to the end, to report how much memory it needs.
      */
     static Snapshot read(DataInput in, Map<String, SortedRows> known, long heap) throws IOException {
         int version = in.readUnsignedByte();
@@ -91,7 +94,7 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
         }
     }
 
-    /** Counts what is read; when there is no more room, rows are counted only. */
+    /** Counts the memory of the rows read. Once the limit is exceeded, rows are counted but not kept. */
     private static final class Room {
         private final long bytes;
         private long taken;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Row;
 
 /**
- * The rows of a table, ordered by key: an immutable balanced (AVL) tree. A write makes a new tree that shares all but one
- * path with the old one, so a reader that took a tree keeps it whole at no cost to the writer.
+ * The rows of a table, ordered by key, as an immutable AVL tree. A write creates a new tree that shares all but one
+ * path with the old one, so readers get a consistent snapshot at no cost to the writer.
  */
 final class SortedRows implements Iterable<Row> {
     static final SortedRows EMPTY = new SortedRows(null, 0);
@@ -31,7 +31,7 @@ final class SortedRows implements Iterable<Row> {
         this.size = size;
     }
 
-    /** Of rows in the order of their keys, no two alike. */
+    /** Builds a tree from rows that are sorted by key and have distinct keys. */
     static SortedRows of(List<Row> rows) {
         return new SortedRows(half(rows, 0, rows.size()), rows.size());
     }
@@ -73,7 +73,7 @@ final class SortedRows implements Iterable<Row> {
         visit(root, visitor);
     }
 
-    /** In order, without a copy. */
+    /** Iterates in key order without copying. */
     @Override
     public Iterator<Row> iterator() {
         Deque<Branch> path = new ArrayDeque<>();
@@ -105,7 +105,7 @@ final class SortedRows implements Iterable<Row> {
         return rows;
     }
 
-    /** Those whose key begins with {@code prefix}. */
+    /** Returns the rows whose key starts with {@code prefix}. */
     List<Row> list(String prefix) {
         List<Row> rows = new ArrayList<>();
         visit(root, prefix, rows);
@@ -176,7 +176,7 @@ final class SortedRows implements Iterable<Row> {
         return balance(at.left, next.row, cut(at.right, next.row.key()));
     }
 
-    /** Joins two trees whose heights differ by two at the most. */
+    /** Joins two trees whose heights differ by at most two. */
     private static Branch balance(@Nullable Branch left, Row row, @Nullable Branch right) {
         if (left != null && left.height > tall(right) + 1) {
             Branch inner = left.right;

@@ -14,19 +14,19 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 
 /**
- * A change that is too big for one entry of the log: its pieces are rows of a table, each an encoded change, until one entry
- * applies them all. Readers see all of it or nothing.
+ * Applies a change that is too large for one log entry. Its pieces, each an encoded change, are stored as rows of a
+ * staging table until one entry applies them all. Readers see the whole change or none of it.
  */
 final class Staged {
-    /** Begins with a dot, because no operator would miss it. */
+    /** The leading dot marks a table whose loss would not matter to an operator. */
     static final String TABLE = ".staged";
 
-    /** Octets of a row; a change of one big row is bigger than a row may be. */
+    /** Size of one staging row. A piece is split, because the encoding of one large row exceeds the row limit. */
     private static final int PART = Limits.VALUE_BYTES / 2;
 
     private Staged() {}
 
-    /** What puts a piece aside, one after the other. */
+    /** Returns the changes that stage a piece. They must be committed in order. */
     static List<Change> put(String name, int number, Change piece) {
         TableView.checkDistinct(piece);
         byte[] encoded = CommandCodec.encode(new Command.Write(piece));
@@ -39,7 +39,7 @@ final class Staged {
         return parts;
     }
 
-    /** The parts of each piece of a change, in order. */
+    /** Returns the parts of each piece of a change, in order. */
     private static List<List<byte[]>> pieces(String name, SortedRows rows) {
         List<List<byte[]>> pieces = new ArrayList<>();
         for (Row row : rows.list(name + "/")) {
@@ -51,7 +51,10 @@ final class Staged {
         return pieces;
     }
 
-    /** All that was put aside goes with it, whoever did it: a node may have ended in the middle. */
+    /**
+     * Applies the staged change and clears the whole staging table, including pieces left by a node that stopped
+     * midway.
+     */
     static Reply apply(long index, Command.WriteStaged staged, TableView tables) {
         SortedRows rows = tables.table(TABLE);
         List<List<byte[]>> pieces = pieces(staged.name(), rows);
@@ -64,11 +67,12 @@ final class Staged {
         try {
             return tables.apply(index, new Reading(pieces));
         } catch (UncheckedIOException damaged) {
-            return new Reply(Reply.Status.REJECTED, index, "a piece of the change: " + damaged.getMessage());
+            return new Reply(
+                    Reply.Status.REJECTED, index, "malformed piece of a staged change: " + damaged.getMessage());
         }
     }
 
-    /** Lets go of each piece that was read: the change is in memory once, not twice. */
+    /** Releases each piece after decoding it, so that the change is not in memory twice. */
     private static final class Reading implements Iterator<Change> {
         private final Deque<List<byte[]>> left;
 

@@ -24,12 +24,12 @@ import org.trestle.cluster.budget.Resource;
  * any thread may read.
  */
 final class StateBudget {
-    /** The members' rows; each holds how many bytes of state the member bears, as text. */
+    /** The table of member rows. Each member records its state limit there, in bytes, as text. */
     static final String TABLE = "cluster";
 
     static final String PREFIX = "memory/";
 
-    /** One account may have this part of the whole, and never less than {@link #PERSONAL}. */
+    /** One account may use the budget divided by this number, but at least {@link #PERSONAL}. */
     private static final int ACCOUNTS = 16;
 
     private static final long PERSONAL = 2L << 20;
@@ -73,7 +73,7 @@ final class StateBudget {
         return level5 && Share.isAlwaysAdmitted(table);
     }
 
-    /** The least that any of {@code members} bears; 0 when one of them has not said it. */
+    /** Sets the limit to the smallest limit of {@code members}, or to 0 if one of them has not recorded its limit. */
     void limit(List<MemberRecord> members, SortedRows rows) {
         long least = members.isEmpty() ? 0 : Long.MAX_VALUE;
         for (MemberRecord member : members) {
@@ -90,7 +90,7 @@ final class StateBudget {
         long bytes = 0;
         for (byte digit : row == null ? new byte[0] : row.value()) {
             if (digit < '0' || digit > '9' || bytes > Limits.ROWS_BYTES) {
-                return 0; // of a version that says it otherwise: as if it had said nothing
+                return 0; // treat the format of another version as a missing value
             }
             bytes = bytes * 10 + digit - '0';
         }
@@ -139,13 +139,13 @@ final class StateBudget {
         return false;
     }
 
-    /** Why what belongs to one account may not grow to {@code bytes}; null when it may. */
+    /** Returns the reason why one account's data may not grow to {@code bytes}, or null if it may. */
     @Nullable
     String refusal(String account, long bytes) {
         long most = Math.max(PERSONAL, limit / ACCOUNTS);
         return !limited() || bytes <= most
                 ? null
-                : "what is kept for " + account + " would take more than " + StateUse.mebibytes(most);
+                : "the data stored for " + account + " would take more than " + StateUse.mebibytes(most);
     }
 
     private String full(String what, long bytes, long most, Share share) {

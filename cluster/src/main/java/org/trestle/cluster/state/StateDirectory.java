@@ -18,8 +18,8 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.Reply.Status;
 
 /**
- * The session directory as the rest of a node sees it. What breaks one of the {@link Limits} is refused with
- * {@link IllegalArgumentException} before it is sent.
+ * Implements the session directory on top of the state machine. Input that exceeds one of the {@link Limits} is
+ * rejected with {@link IllegalArgumentException} before it is sent.
  */
 public final class StateDirectory implements Directory {
     private static final Logger log = LoggerFactory.getLogger(StateDirectory.class);
@@ -30,7 +30,7 @@ public final class StateDirectory implements Directory {
     private final Everywhere others;
     private final GivenUp givenUp = new GivenUp();
 
-    /** {@code log} and {@code self} are asked at each write, for a node that joins or leaves changes both. */
+    /** {@code log} and {@code self} are queried for each write, because both change when the node joins or leaves. */
     public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, Everywhere others) {
         this.state = state;
         this.submission = new Submission(log);
@@ -80,13 +80,15 @@ public final class StateDirectory implements Directory {
                                         Optional.of(new Binding(account, resource, node, session, attributes, index))));
     }
 
-    /** The node whose session a claim ends; null when there is none. */
+    /** Returns the node whose session a bind would replace, or null. */
     private @Nullable NodeId owner(String account, String resource) {
         Binding former = state.sessions().binding(account, resource);
         return former == null ? null : former.node();
     }
 
-    /** Nobody waits for the claim any more: it must not stay, whether it is there already or still on its way. */
+    /**
+     * Abandons a claim whose caller no longer waits. It is released whether it is already applied or still in flight.
+     */
     private void giveUp(String account, String resource, String session) {
         givenUp.add(session);
         Binding binding = state.sessions().binding(account, resource);
@@ -112,8 +114,9 @@ public final class StateDirectory implements Directory {
     }
 
     /**
-     * Waits until the claim is applied everywhere, and its former {@code owner} acts for it no more. When its outcome stays unknown, its caller goes away all the same:
-     * {@code giveUp} sees to it that a claim that is committed, or still on its way, does not stay without an owner.
+     * Waits until the claim is applied on all nodes and its previous {@code owner} no longer acts on it. If the outcome
+     * is unknown, the caller sees a failure, and {@code giveUp} ensures that a committed or in-flight claim is not left
+     * without an owner.
      */
     private CompletionStage<Long> everywhere(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable giveUp) {
         return onFailure(answer, giveUp).thenCompose(reply -> switch (reply.status()) {
@@ -183,7 +186,10 @@ public final class StateDirectory implements Directory {
         unbind(account, resource, session).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn(
-                        "account={} session={} is bound without a stream until this node is up anew", account, session);
+                        "account={} session={} could not be unbound; it stays bound without a stream until "
+                                + "this node starts a new epoch",
+                        account,
+                        session);
             }
         });
     }
@@ -192,7 +198,8 @@ public final class StateDirectory implements Directory {
         detach(domain, connection).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn(
-                        "component={} connection={} is attached without a stream until this node is up anew",
+                        "component={} connection={} could not be detached; it stays attached without a "
+                                + "stream until this node starts a new epoch",
                         domain,
                         connection);
             }

@@ -17,9 +17,9 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Chooses the heir of a node: the next member that is up and willing, in the order of the ids, and no other one as long as it is.
- * The machine reads the rows written here when it ends a node, so all decide alike. Nobody inherits while a member does not know
- * sessions that wait ({@link Levels#HEIRS}).
+ * Chooses a node's standby: the next member in ID order that is up and accepts replicas. The choice is kept as long as
+ * that member qualifies. The state machine reads the rows written here when a node's epoch ends, so all nodes decide
+ * alike. No standby is chosen while any member is below {@link Levels#HEIRS}.
  */
 public final class StateHeirs implements Heirs {
     private static final String PREFIX = "heir/";
@@ -62,7 +62,7 @@ public final class StateHeirs implements Heirs {
         return "willing/" + node;
     }
 
-    /** Null when nobody inherits. */
+    /** Parses a standby row. Returns null if there is no standby. */
     static @Nullable Heir read(@Nullable Row row) {
         String[] words =
                 row == null ? new String[0] : new String(row.value(), StandardCharsets.US_ASCII).split(" ", -1);
@@ -106,7 +106,7 @@ public final class StateHeirs implements Heirs {
                 .orElse(null);
     }
 
-    /** Members of earlier releases do not say it. */
+    /** Members of earlier releases do not announce that they accept replicas, and are assumed to. */
     private boolean isWilling(NodeId node) {
         SortedRows rows = state.tables().table(StateBudget.TABLE);
         return state.epochs().up(node)

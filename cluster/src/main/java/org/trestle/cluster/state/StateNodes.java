@@ -5,26 +5,26 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** The entries about nodes, for those who run the membership and watch who is alive. */
+/** Submits the commands that change a node's state, on behalf of membership management and failure detection. */
 public final class StateNodes {
 
-    /** What became of an entry about a node. */
+    /** The outcome of a node command. */
     public enum Verdict {
         DONE,
-        /** There was nothing to do: the epoch is over already, or the node is removed already. */
+        /** The command had no effect, because the epoch has already ended or the node was already removed. */
         NOTHING,
         /** Another member that is up has this cluster address: {@link Result#detail} is its id. */
         ADDRESS_TAKEN,
-        /** A node of this id was removed: it has to start with an empty log and so with a new id. */
+        /** A node with this ID was removed. It must start with an empty log and therefore a new ID. */
         REMOVED,
-        /** Refused for what {@link Result#detail} says. */
+        /** The command was rejected for the reason in {@link Result#detail}. */
         REJECTED
     }
 
     /**
-     * The answer.
+     * The result of a node command.
      *
-     * @param index the log index of the entry: the node's new epoch, when {@link #up} is done
+     * @param index the log index of the entry, which is the node's new epoch after a successful {@link #up}
      */
     public record Result(Verdict verdict, long index, String detail) {
         public boolean done() {
@@ -39,8 +39,9 @@ public final class StateNodes {
     }
 
     /**
-     * Says that the member is up, here and with these addresses: its new epoch begins, and all that its former one owned
-     * ends. A member with the same cluster address is forgotten when it is down; else this is refused.
+     * Announces that the member is up with these addresses. This starts its new epoch and ends everything that its
+     * previous epoch owned. Another member with the same cluster address is removed if it is down; otherwise the
+     * command is rejected.
      */
     public CompletionStage<Result> up(MemberRecord member) {
         return submit(new Command.NodeUp(member));
@@ -54,12 +55,15 @@ public final class StateNodes {
         return submit(new Command.NodeRecovered(member));
     }
 
-    /** Declares a node lost: all its entries of the directory end in this one entry, unless {@code epoch} is over. */
+    /**
+     * Declares a node lost, which removes all its directory entries in one log entry. Does nothing if {@code epoch} has
+     * already ended.
+     */
     public CompletionStage<Result> lost(NodeId node, long epoch) {
         return submission.submitUrgent(new Command.NodeLost(node, epoch)).thenApply(StateNodes::result);
     }
 
-    /** Forgets a node that is no member any more, and ends what it has. The id can never be up again. */
+    /** Removes a node and ends everything that it owns. Its ID can never come up again. */
     public CompletionStage<Result> gone(NodeId node) {
         return submit(new Command.NodeGone(node));
     }

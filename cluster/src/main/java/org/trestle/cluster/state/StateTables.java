@@ -21,8 +21,8 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.log.ReplicatedLog;
 
 /**
- * The tables as the rest of a node sees them. A change that breaks one of the {@link Limits}, or that writes one row twice,
- * is refused with {@link IllegalArgumentException} before it is sent.
+ * Implements the replicated tables on top of the state machine. A change that exceeds one of the {@link Limits} or
+ * writes a row twice is rejected with {@link IllegalArgumentException} before it is sent.
  */
 public final class StateTables implements Tables {
     private final ClusterState state;
@@ -31,7 +31,7 @@ public final class StateTables implements Tables {
     private final Submission submission;
     private final boolean declaredOnly;
 
-    /** {@code log} is asked at each write, for a node that joins or leaves changes its log. */
+    /** {@code log} is queried for each write, because the log changes when the node joins or leaves. */
     public StateTables(ClusterState state, Supplier<ReplicatedLog> log, Everywhere others) {
         this(state, log, others, false);
     }

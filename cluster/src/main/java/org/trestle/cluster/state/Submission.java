@@ -7,7 +7,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** Sends commands to whichever log this node has at the moment. */
+/** Submits commands to the node's current log. */
 record Submission(Supplier<ReplicatedLog> log) {
 
     CompletionStage<Reply> submit(Command command) {

@@ -17,7 +17,10 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 
-/** The replicated tables: one immutable map of trees, replaced as a whole by each change. One writer, any reader. */
+/**
+ * The replicated tables, stored as one immutable map of trees that each change replaces. One thread writes; any thread
+ * may read.
+ */
 final class TableView {
     private final StateBudget budget;
     private volatile Map<String, SortedRows> tables = Map.of();
@@ -53,7 +56,7 @@ final class TableView {
         return apply(index, List.of(change).iterator());
     }
 
-    /** Changes that expect nothing and have no row in common, as one: readers see all of them or none. */
+    /** Atomically applies unconditional changes that have no row in common. */
     Reply apply(long index, Iterator<Change> changes) {
         Map<String, SortedRows> next = new HashMap<>(tables);
         List<Difference> differences = new ArrayList<>();
@@ -99,7 +102,9 @@ final class TableView {
         }
     }
 
-    /** Why the budget does not admit these differences, which lead to {@code next}; null when it does. */
+    /**
+     * Returns the reason why the budget rejects the differences that lead to {@code next}, or null if it admits them.
+     */
     private @Nullable String full(List<Difference> differences, Map<String, SortedRows> next) {
         if (!budget.limited()) {
             return null;
@@ -132,7 +137,7 @@ final class TableView {
         return null;
     }
 
-    /** Rows that belong to an account have its name as their key, or in front of a slash. */
+    /** The key of a row that belongs to an account is the account name, optionally followed by a slash and more. */
     private static String account(Difference difference) {
         Row row = difference.after == null ? difference.before : difference.after;
         String key = row == null ? "" : row.key();
@@ -181,7 +186,7 @@ final class TableView {
         return null;
     }
 
-    /** Takes other content; the returned task tells the watchers what is different. */
+    /** Replaces the content. The returned task notifies watchers of the differences. */
     Runnable replace(Map<String, SortedRows> content) {
         Map<String, SortedRows> old = tables;
         List<Difference> differences = new ArrayList<>();

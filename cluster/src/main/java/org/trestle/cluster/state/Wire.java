@@ -9,11 +9,11 @@ import java.util.HexFormat;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** The encodings that commands and snapshots share. Reading checks every bound before it takes memory. */
+/** The encodings shared by commands and snapshots. Readers check every length before allocating memory. */
 final class Wire {
     private static final char REPLACEMENT = '\uFFFD';
 
-    /** What was read cannot have been written by this code. */
+    /** The input cannot have been written by this code. */
     static final class MalformedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -24,7 +24,7 @@ final class Wire {
 
     private Wire() {}
 
-    /** Seven bits a byte, the lowest first. */
+    /** Writes a varint: seven bits per byte, least significant first. */
     static void number(DataOutput out, long value) throws IOException {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
@@ -68,13 +68,14 @@ final class Wire {
         bytes(out, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A text of at least one byte, in correct UTF-8. */
+    /** Reads a non-empty string of valid UTF-8. */
     static String text(DataInput in, int limit) throws IOException {
         byte[] read = bytes(in, limit);
         if (read.length == 0) {
             throw new MalformedException("an empty text");
         }
-        // Wrong bytes become this character, which may also be meant: only then the slower decoder is asked.
+        // Invalid bytes decode to the replacement character, which may also be genuine. Only then is the slower, strict
+        // decoder needed.
         String text = new String(read, StandardCharsets.UTF_8);
         return text.indexOf(REPLACEMENT) < 0
                 ? text

@@ -15,13 +15,16 @@ public interface Timers {
     /** Monotonic nanoseconds, for intervals only. */
     long nanos();
 
-    /** The wall clock, for what people read and certificates say; never for intervals. */
+    /** Returns the wall-clock time, for display and certificates. Never use it for intervals. */
     Instant now();
 
     /** Runs {@code task} once, {@code delay} from now, on the timer's thread: the task must not block. */
     Timer after(Duration delay, Runnable task);
 
-    /** The same time, with timers on {@code loop} where that is possible: those of another one wake both. */
+    /**
+     * Returns the same clock with timers that run on {@code loop} if possible. A timer on another loop would wake both
+     * threads.
+     */
     default Timers on(ScheduledExecutorService loop) {
         return this;
     }

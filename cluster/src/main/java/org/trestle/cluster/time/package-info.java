@@ -1,5 +1,5 @@
 /**
- * Clock and timers, so that whole clusters can run on simulated time. Imports nothing of ours.
+ * The clock and timers, abstracted so that whole clusters can run on simulated time. Imports no other Trestle package.
  */
 @NullMarked
 package org.trestle.cluster.time;

@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets the cluster port rest when it cannot take a connection, as without file descriptors, and says so once. */
+/** Pauses the cluster port when accepting fails, for example for lack of file descriptors, and logs that once. */
 final class AcceptBackoff extends ChannelInboundHandlerAdapter {
-    /** By the name that operators know from the log. */
+    /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.transport.AcceptTrouble");
 
     private static final long REST_MILLIS = 500;
@@ -21,14 +21,14 @@ final class AcceptBackoff extends ChannelInboundHandlerAdapter {
         if (failing) {
             failing = false;
             LOG.info(
-                    "connections of nodes are taken again on {}",
+                    "accepting cluster connections again on {}",
                     context.channel().localAddress());
         }
         context.fireChannelRead(connection);
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // netty delivers inbound errors to this method
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
             context.fireExceptionCaught(cause);
@@ -37,8 +37,8 @@ final class AcceptBackoff extends ChannelInboundHandlerAdapter {
         if (!failing) {
             failing = true;
             LOG.warn(
-                    "no connection of a node can be taken on {}: {}. If these are too many open files, raise the limit of the"
-                            + " process (LimitNOFILE, ulimit -n)",
+                    "cannot accept cluster connections on {}: {}. If there are too many open files, "
+                            + "raise the limit of the process (LimitNOFILE, ulimit -n)",
                     context.channel().localAddress(),
                     cause.getMessage());
         }

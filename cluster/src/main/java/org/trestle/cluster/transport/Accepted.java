@@ -12,7 +12,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
-/** The connections that others opened to this node. Thread-safe. */
+/** The inbound connections from other nodes. Thread-safe. */
 final class Accepted {
     private final Object lock = new Object();
     private final int perPeer;
@@ -25,14 +25,14 @@ final class Accepted {
         this.strangers = strangers;
     }
 
-    /** A connection of nobody known yet; false when there are too many of them. */
+    /** Registers an unauthenticated connection. Returns false if there are too many. */
     boolean arrived(Channel channel) {
         synchronized (lock) {
             return unknown.size() < strangers && unknown.add(channel);
         }
     }
 
-    /** The connection turned out to be from {@code node}; whose oldest one is closed when it has too many. */
+    /** Assigns the connection to {@code node}, and closes that node's oldest connection if it has too many. */
     void known(NodeId node, Channel channel) {
         Channel oldest = null;
         synchronized (lock) {
@@ -48,7 +48,7 @@ final class Accepted {
         }
     }
 
-    /** The connection closed, or is counted elsewhere from now on. */
+    /** Unregisters a connection that has closed or is tracked elsewhere from now on. */
     void left(@Nullable NodeId node, Channel channel) {
         synchronized (lock) {
             unknown.remove(channel);
@@ -76,7 +76,7 @@ final class Accepted {
         gone.forEach(Channel::close);
     }
 
-    /** Connections of peers that are known. */
+    /** Returns the number of authenticated connections from the node. */
     int count(NodeId node) {
         synchronized (lock) {
             Deque<Channel> present = peers.get(node);

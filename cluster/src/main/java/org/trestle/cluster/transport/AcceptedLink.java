@@ -21,8 +21,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * A connection that another node opened: who is it, is it in the book, what is the link for; then its requests or its
- * one-way messages, and nothing else.
+ * An inbound connection from another node. It authenticates the peer, checks that it is in the address book, and reads
+ * the link's role from the greeting. Afterwards it accepts only requests or only one-way messages, depending on that
+ * role.
  */
 final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(AcceptedLink.class);
@@ -124,7 +125,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         outbox = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         accepted.known(node, ctx.channel());
         if (context.peer(node) == null) {
-            ctx.close(); // it was removed in between
+            ctx.close(); // the peer was removed concurrently
         }
     }
 
@@ -153,7 +154,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         } else if (role == LinkRole.REQUESTS && kind == FrameKind.REQUEST) {
             asked(known.node(), subject, id, ByteBufUtil.getBytes(body), out);
         } else {
-            malformed("a frame of kind " + kind + " that this link is not for");
+            malformed("a frame of kind " + kind + ", which is not allowed on this link");
         }
     }
 
@@ -182,12 +183,12 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         out.add(FrameKind.HELLO, "", 0, greeting);
         if (version == 0) {
             context.foreign(known, newest);
-            // Behind the flush of the greeting: the other node is to learn the version, too.
+            // Close after the greeting is flushed, so that the other node also learns the version.
             loop(() -> malformed(Frames.foreign(newest)));
             return;
         }
         if (role == null) {
-            malformed("a link for an unknown purpose " + code);
+            malformed("an unknown link role " + code);
             return;
         }
         context.greeted(known);
@@ -216,7 +217,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
             try {
                 handler.accept(from, body);
             } catch (RuntimeException failed) {
-                LOG.error("node={} a message of \"{}\" failed", from, subject, failed);
+                LOG.error("node={} the handler of a \"{}\" message failed", from, subject, failed);
             }
         }
     }
@@ -226,7 +227,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         if (handler == null) {
             answer(id, out, null, new IllegalStateException("this node does not answer \"" + subject + "\""));
         } else if (answering >= context.limits.pendingRequests()) {
-            answer(id, out, null, new IllegalStateException("too many requests wait here for their answer"));
+            answer(id, out, null, new IllegalStateException("too many requests are pending on this node"));
         } else {
             answering++;
             call(handler, from, body).whenComplete((result, failure) -> {
@@ -268,7 +269,9 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
             sent = out.add(FrameKind.RESPONSE, "", id, result);
         }
         if (!sent) {
-            reject(TransportMeters.Reason.QUEUE_FULL); // it does not read; or it is gone, and then nothing happens
+            reject(
+                    TransportMeters.Reason
+                            .QUEUE_FULL); // the peer does not read; if it has already disconnected, this has no effect
         }
     }
 
@@ -294,7 +297,7 @@ final class AcceptedLink extends ChannelInboundHandlerAdapter implements FrameSi
         ctx.fireChannelInactive();
     }
 
-    /** The last resort of this connection: whatever went wrong on it ends it, and nothing else. */
+    /** Closes the connection on any error, without affecting other connections. */
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         ending.failed();

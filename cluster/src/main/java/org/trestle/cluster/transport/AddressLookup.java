@@ -10,7 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Turns hosts into addresses: literals at once, names on a thread of its own, because asking for a name blocks. */
+/** Resolves hosts to addresses: IP literals immediately, and names on a separate thread because DNS lookups block. */
 final class AddressLookup implements AutoCloseable {
     private static final int WAITING = 256;
 

@@ -9,14 +9,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices by the certificates of other nodes that this machine's clock is wrong: nodes with such a clock do not believe each
- * other, which looks from outside as if a port were closed. Any thread.
+ * Detects from other nodes' certificates that the local clock is wrong. Such a node rejects its peers, which otherwise
+ * looks like a closed port. Thread-safe.
  */
 public final class ClockWatch {
-    /** The cluster's certificates begin this much before they are made, because clocks differ a little. */
+    /** The cluster's certificates are backdated by this much to tolerate clock skew. */
     public static final Duration EARLY = Duration.ofDays(1);
 
-    /** Nodes try each other every second or so: what is older has been mended. */
+    /** Nodes reconnect about once per second, so a problem that has not recurred for this long has been fixed. */
     private static final Duration FRESH = Duration.ofSeconds(15);
 
     private record Doubt(Instant at, String words) {}
@@ -24,12 +24,14 @@ public final class ClockWatch {
     private final Consumer<String> tell;
     private volatile @Nullable Doubt last;
 
-    /** @param tell hears of it each time that it begins */
+    /** @param tell receives the message each time the problem begins */
     ClockWatch(Consumer<String> tell) {
         this.tell = tell;
     }
 
-    /** Fails, in words, when {@code certificate} has not begun or is over at {@code now}. */
+    /**
+     * Throws an exception with an explanation if {@code certificate} is not yet valid or has expired at {@code now}.
+     */
     void check(X509Certificate certificate, Instant now) throws CertificateException {
         check(certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant(), now);
     }
@@ -54,7 +56,7 @@ public final class ClockWatch {
         throw new CertificateException(words);
     }
 
-    /** What is wrong with the clock, as long as others are refused for it; null when nothing is known to be. */
+    /** Returns a description of the clock problem while peers are being rejected because of it, otherwise null. */
     @Nullable
     String doubt(Instant now) {
         Doubt known = last;
@@ -65,7 +67,7 @@ public final class ClockWatch {
         return time.truncatedTo(ChronoUnit.MINUTES);
     }
 
-    /** As people say it: 2 days, 5 h, 40 min. */
+    /** Formats a duration approximately: 2 days, 5 h, 40 min. */
     public static String about(Instant from, Instant to) {
         Duration time = Duration.between(from, to).plusSeconds(30);
         long hours = time.toHours();

@@ -4,16 +4,18 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.unix.Errors;
 import java.net.ConnectException;
 
-/** Tells from a failed connect whether the machine is there and nobody listens. */
+/** Determines whether a connect failed because the host is up but nothing listens on the port. */
 final class ConnectionRefused {
-    /** Where epoll's exceptions say the number of the error: {@code finishConnect(..) failed with error(-111): …}. */
+    /**
+     * Precedes the error number in epoll's exception messages: {@code finishConnect(..) failed with error(-111): …}.
+     */
     private static final String NUMBER = " failed with error(";
 
     private ConnectionRefused() {}
 
     /**
-     * Decides by type and number, never by words: they are in the language of the system. The JDK has this type for a refusal
-     * and for a connect that the kernel gave up, which netty's own timeout always forestalls.
+     * Decides by exception type and error number, because the message text is localized. The JDK uses this type both
+     * for a refusal and for a kernel connect timeout, but netty's own timeout always fires before the kernel's.
      */
     static boolean is(Throwable failure) {
         if (!(failure instanceof ConnectException) || failure instanceof ConnectTimeoutException) {

@@ -22,11 +22,12 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
 /**
- * One attempt to reach a peer, and the connection that comes of it: connect, TLS, is it the node that was meant, greet.
- * Tells its {@link DialledLink} when frames can be sent, and then once when they no longer can.
+ * One attempt to connect to a peer, and the resulting connection. It connects, performs the TLS handshake, verifies the
+ * peer's node ID, and sends the greeting. It notifies its {@link DialledLink} when frames can be sent, and once more
+ * when they no longer can.
  */
 final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
-    /** A link takes more until this much waits in it, and again once it has drained to a quarter. */
+    /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
     static final int HIGH_WATER = 1 << 20;
 
     private final LinkContext context;
@@ -59,7 +60,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
                     if (failure == null) {
                         connect(address);
                     } else {
-                        end(Kind.UNREACHABLE, "no address is known for this host name");
+                        end(Kind.UNREACHABLE, "cannot resolve this host name");
                     }
                 }));
     }
@@ -98,7 +99,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
 
     private void connectFailed(Throwable cause) {
         if (ConnectionRefused.is(cause)) {
-            end(Kind.REFUSED, "nobody listens there");
+            end(Kind.REFUSED, "connection refused");
         } else {
             end(Kind.UNREACHABLE, "cannot connect: " + cause.getMessage());
         }
@@ -113,7 +114,10 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
             if (handshake.isSuccess()) {
                 handshaken(ctx);
             } else {
-                end(Kind.UNREACHABLE, "no TLS of this cluster there: " + FailureText.root(handshake.cause()));
+                end(
+                        Kind.UNREACHABLE,
+                        "the TLS handshake with this cluster's certificates failed: "
+                                + FailureText.root(handshake.cause()));
             }
         }
     }
@@ -164,7 +168,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
         } else if (kind == FrameKind.HELLO && body.isReadable() && out != null) {
             greeted(body.readUnsignedByte(), out);
         } else {
-            malformed("it does not greet");
+            malformed("it sent no greeting");
         }
     }
 
@@ -203,7 +207,9 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        end(Kind.UNREACHABLE, why != null ? why : greeted ? "the connection was lost" : "the node there closed it");
+        end(
+                Kind.UNREACHABLE,
+                why != null ? why : greeted ? "the connection was lost" : "the remote node closed the connection");
     }
 
     @Override
@@ -221,7 +227,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
         }
     }
 
-    /** When the last byte was read, in nanoseconds of the timers. */
+    /** Returns the time of the last read, in the timers' nanoseconds. */
     long lastRead() {
         return lastRead;
     }
@@ -231,7 +237,7 @@ final class Dial extends ChannelInboundHandlerAdapter implements FrameSink {
         return greeted && !over && open != null && open.isWritable();
     }
 
-    /** Closes the connection, and tells the link if it was not told before. */
+    /** Closes the connection and notifies the link. Idempotent. */
     void end(Kind kind, String reason) {
         if (over) {
             return;

@@ -8,8 +8,8 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
 /**
- * A link that this node dials, and dials again: at once after a link that had lasted is lost, then with pauses that
- * double. Everything happens on its event loop.
+ * An outbound link that reconnects automatically: immediately after losing a stable connection, otherwise with
+ * exponential backoff. Confined to its event loop.
  */
 abstract class DialledLink {
     private final LinkContext context;
@@ -51,12 +51,12 @@ abstract class DialledLink {
         return closed;
     }
 
-    /** The connection over which frames can be sent now. */
+    /** Returns the established connection, or null. */
     final @Nullable Dial connection() {
         return up ? dial : null;
     }
 
-    /** Dials now, unless it is connected or dialling. */
+    /** Connects now, unless the link is already connected or connecting. */
     final void connect() {
         if (closed || dial != null) {
             return;
@@ -71,7 +71,7 @@ abstract class DialledLink {
         attempt.start();
     }
 
-    /** Gives the present connection up, and dials again. */
+    /** Closes the current connection and reconnects. */
     final void drop(String reason) {
         Dial present = dial;
         if (present != null) {
@@ -135,7 +135,7 @@ abstract class DialledLink {
 
     abstract void whenUp(FrameWriter outbox);
 
-    /** A dial failed or the connection is gone. */
+    /** Called when a connection attempt fails or the connection is lost. */
     abstract void whenDown(PeerException why);
 
     abstract void received(FrameKind kind, long id, ByteBuf body);

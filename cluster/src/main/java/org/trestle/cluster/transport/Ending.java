@@ -6,21 +6,24 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 
 /**
- * How a connection ends. A node that closes one says so in TLS first; a firewall that rejects, or a dead path, resets it. When
- * a process ends, however it does, its system closes what it had: the stream is over, and nobody has said so. Confined to
- * the connection's event loop.
+ * Classifies how a connection ended. A node that closes it sends a TLS close_notify first. A rejecting firewall or a
+ * dead path resets it. When a process exits for any reason, the kernel closes its sockets, so the stream ends without
+ * close_notify. Confined to the connection's event loop.
  */
 final class Ending {
     private boolean announced;
     private boolean failed;
     private boolean over;
 
-    /** Without it an end and a failure look alike: from now on {@link #event} says when to close the channel. */
+    /**
+     * Enables half-closure, without which end of stream and failure are indistinguishable. From then on, {@link #event}
+     * tells the caller when to close the channel.
+     */
     static void watch(Channel channel) {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     }
 
-    /** Sees an event of the pipeline; true when the other side sends nothing more and the connection is to be closed. */
+    /** Processes a pipeline event. Returns true if the peer has ended its stream and the connection must be closed. */
     boolean event(Object event) {
         if (event instanceof SslCloseCompletionEvent close) {
             announced |= close.isSuccess();
@@ -31,12 +34,12 @@ final class Ending {
         return false;
     }
 
-    /** The connection was reset, or something else went wrong on it. */
+    /** Records a reset or another error on the connection. */
     void failed() {
         failed = true;
     }
 
-    /** Whether the process at the other end has ended, as far as this connection tells. */
+    /** Returns whether the way in which this connection ended indicates that the remote process exited. */
     boolean isOfProcess() {
         return over && !announced && !failed;
     }

@@ -3,18 +3,18 @@ package org.trestle.cluster.transport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Failures;
 
-/** Failures in words for the other side or the operator. */
+/** Formats failures for the peer or the operator. */
 final class FailureText {
     private static final int LONGEST = 1024;
 
     private FailureText() {}
 
-    /** What a handler said when it failed. */
+    /** Returns the message of a handler's failure. */
     static String stated(@Nullable Throwable failure) {
         return failure == null ? "no answer" : message(failure);
     }
 
-    /** What lies beneath a failure of the network or of TLS. */
+    /** Returns the root cause message of a network or TLS failure. */
     static String root(Throwable failure) {
         Throwable inner = failure.getCause();
         return inner != null ? root(inner) : message(failure);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Cuts {@link Frames} out of bytes that may be split anywhere and may be hostile. */
+/** Decodes {@link Frames} from untrusted input that may be fragmented anywhere. */
 final class FrameDecoder extends ByteToMessageDecoder {
     private static final int REMEMBERED_SUBJECTS = 32;
 
@@ -24,7 +24,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         this.sink = sink;
     }
 
-    /** From the next frame on. */
+    /** Sets the maximum frame size, starting with the next frame. */
     void limit(int bytes) {
         limit = bytes;
     }
@@ -83,7 +83,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         sink.malformed(why);
     }
 
-    /** The few subjects of a link are made into strings once. */
+    /** Decodes a subject. The few subjects of a link are cached as strings. */
     private @Nullable String subject(ByteBuf bytes) {
         if (!bytes.isReadable()) {
             return "";

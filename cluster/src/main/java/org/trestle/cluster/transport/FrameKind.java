@@ -2,13 +2,13 @@ package org.trestle.cluster.transport;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a frame is; the number is what travels. */
+/** The type of a frame, with its code on the wire. */
 enum FrameKind {
-    /** The first frame of each side: which protocol, and what the link is for. */
+    /** The first frame from each side, with the protocol version and the link's role. */
     HELLO(1),
     REQUEST(2),
     RESPONSE(3),
-    /** Instead of a response: the message in UTF-8. */
+    /** Replaces a response. The body is the error message in UTF-8. */
     FAILURE(4),
     /** A one-way message. */
     TELL(5);

@@ -2,15 +2,15 @@ package org.trestle.cluster.transport;
 
 import io.netty.buffer.ByteBuf;
 
-/** Takes what {@link FrameDecoder} found, on the link's event loop. */
+/** Receives the output of {@link FrameDecoder} on the link's event loop. */
 interface FrameSink {
 
-    /** Some bytes came, of a whole frame or not. */
+    /** Called whenever bytes arrive, even if they do not complete a frame. */
     void heard();
 
     /** One frame; {@code body} is valid during the call only. */
     void frame(FrameKind kind, String subject, long id, ByteBuf body);
 
-    /** What came is no frame; nothing more will be decoded. */
+    /** Called when the input is not a valid frame. Nothing more is decoded. */
     void malformed(String why);
 }

@@ -7,11 +7,11 @@ import io.netty.channel.ChannelOutboundBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writing side of a link: frames of one turn of its event loop are copied together and flushed once, which makes
- * them share TLS records and system calls. On that event loop only.
+ * Writes a link's frames. Frames from one event loop iteration are copied into one buffer and flushed once, so that
+ * they share TLS records and system calls. Confined to the link's event loop.
  */
 final class FrameWriter {
-    /** Bodies up to this size are copied; longer ones travel in their own buffer. */
+    /** Bodies up to this size are copied; larger ones are written as separate buffers. */
     private static final int COPIED = 8 << 10;
 
     private static final int BATCH = 32 << 10;
@@ -23,7 +23,7 @@ final class FrameWriter {
     private @Nullable ByteBuf batch;
     private boolean scheduled;
 
-    /** The next turn brings about as much as the last: a buffer that grows is copied each time. */
+    /** Initial size of the next buffer, estimated from the last one, because growing a buffer copies it. */
     private int expected = LEAST;
 
     FrameWriter(Channel channel, int limit, TransportMeters meters) {
@@ -32,7 +32,7 @@ final class FrameWriter {
         this.meters = meters;
     }
 
-    /** Queues a frame and takes the reference of {@code body}; false, and the body is released, when it is too much. */
+    /** Queues a frame and takes ownership of {@code body}. Returns false and releases the body if the queue is full. */
     boolean add(FrameKind kind, String subject, long id, ByteBuf body) {
         int length = body.readableBytes();
         int whole = Frames.overhead(subject) + length;
@@ -87,20 +87,20 @@ final class FrameWriter {
         }
     }
 
-    /** What was added is brought out at the end of the turn of the loop at the latest. */
+    /** Flushes the queued frames. This happens automatically at the end of the event loop iteration. */
     void flush() {
         scheduled = false;
         writeBatch();
         channel.flush();
     }
 
-    /** Bytes that wait; -1 when the channel is gone. */
+    /** Returns the number of queued bytes, or -1 if the channel is closed. */
     private long queued() {
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
         return buffer == null ? -1 : buffer.totalPendingWriteBytes() + (batch == null ? 0 : batch.readableBytes());
     }
 
-    /** Drops what was not written; after the channel closed. */
+    /** Discards unwritten frames after the channel has closed. */
     void close() {
         ByteBuf rest = batch;
         if (rest != null) {

@@ -10,14 +10,14 @@ import java.nio.charset.StandardCharsets;
 final class Frames {
     static final int LENGTH = 4;
     static final int LONGEST_SUBJECT = 64;
-    /** Kind, subject length and request id: what every frame has after its length. */
+    /** Size of the fields that every frame has after its length: kind, subject length and request ID. */
     static final int FIXED = 1 + 1 + 8;
-    /** Until the peer has greeted, no frame of it may be longer. */
+    /** Maximum frame size until the peer's greeting has arrived. */
     static final int LONGEST_HELLO = 256;
 
     /**
-     * The newest version of what nodes say to each other that this node speaks, and the oldest. Whoever dials says both, and
-     * gets the newest that both know: so nodes of two releases that follow each other form one cluster.
+     * The newest and the oldest version of the inter-node protocol that this node supports. The connecting node sends
+     * both and gets the newest common version, so that consecutive releases can form one cluster.
      */
     static final int VERSION = 2;
 
@@ -28,19 +28,19 @@ final class Frames {
 
     private Frames() {}
 
-    /** The newest version that this node and one of these versions both know; 0 when there is none. */
+    /** Returns the newest version that both this node and the given range support, or 0 if there is none. */
     static int common(int newest, int oldest) {
         int version = Math.min(newest, VERSION);
         return version >= Math.max(oldest, OLDEST) ? version : 0;
     }
 
-    /** What to tell the operator of a node with which this one has no version in common. */
+    /** Returns the operator message for a node that has no protocol version in common with this one. */
     static String foreign(int version) {
         return "it speaks version " + version + " of the protocol between nodes, and this node version " + VERSION
                 + ": these two releases form no cluster; stop all nodes, then start them all with one release";
     }
 
-    /** Bytes before the body of a frame of {@code subject}. */
+    /** Returns the header size of a frame with this {@code subject}. */
     static int overhead(String subject) {
         return LENGTH + FIXED + subject.length();
     }

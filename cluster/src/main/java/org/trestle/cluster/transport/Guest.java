@@ -5,11 +5,12 @@ import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Somebody who is no member, and asks one question.
+ * A joining node, which is not a member yet and sends one request.
  *
- * @param address where it connects from
- * @param certificate what it showed and the trust bundle holds; null when it came to prove an invitation
- * @param binding SHA-256 of the certificate that this node showed: what the proof of an invitation is bound to
+ * @param address its remote address
+ * @param certificate the certificate that it presented, which is in the trust bundle; null if it authenticates with an
+ *     invitation
+ * @param binding SHA-256 of the certificate that this node presented; the invitation proof is bound to it
  */
 public record Guest(InetSocketAddress address, @Nullable X509Certificate certificate, byte[] binding) {
     @Override

@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.transport.PeerException.Kind;
 
-/** A guest's one question, from its own side. */
+/** The client side of a joining node's single request. */
 final class GuestCall extends ChannelInboundHandlerAdapter implements FrameSink {
-    private static final String CLOSED = "it ended the connection: it lets no guests in now. Print an invitation on a"
-            + " member with \"xmpp cluster invite\" (or install the trust bundle there), and try again";
+    private static final String CLOSED =
+            "it closed the connection because it does not accept joining nodes now. Create an "
+                    + "invitation on a member with \"xmpp cluster invite\" (or install the trust bundle "
+                    + "there), and try again";
 
     private final NodeAddress to;
     private final String subject;
@@ -69,7 +71,7 @@ final class GuestCall extends ChannelInboundHandlerAdapter implements FrameSink 
 
     private void ask(ChannelHandlerContext ctx, byte[] question) {
         if (Frames.FIXED + subject.length() + question.length > limits.guestBytes()) {
-            end(Kind.UNREACHABLE, "a question of " + question.length + " bytes is too long to be sent");
+            end(Kind.UNREACHABLE, "a request of " + question.length + " bytes is too long to be sent");
             return;
         }
         ByteBuf out = Unpooled.buffer(Frames.overhead(subject) + question.length);
@@ -81,7 +83,7 @@ final class GuestCall extends ChannelInboundHandlerAdapter implements FrameSink 
 
     @Override
     public void heard() {
-        // The time limit is for the whole question.
+        // The timeout covers the whole request, so partial input does not extend it.
     }
 
     @Override
@@ -120,7 +122,7 @@ final class GuestCall extends ChannelInboundHandlerAdapter implements FrameSink 
         return cause instanceof ClosedChannelException ? CLOSED : FailureText.root(cause);
     }
 
-    /** Closes the connection; the failure counts only when there was no answer yet. */
+    /** Closes the connection. The failure is reported only if no response has arrived. */
     void end(Kind kind, String why) {
         answer.completeExceptionally(new PeerException(kind, "the node at " + to + ": " + why));
         ChannelHandlerContext open = channel;

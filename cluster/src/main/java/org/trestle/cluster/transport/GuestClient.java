@@ -22,14 +22,14 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
-/** Asks a member one question before being a member: how a node joins. Thread-safe. */
+/** Sends single requests to a member on behalf of a joining node. Thread-safe. */
 public final class GuestClient implements AutoCloseable {
     private final EventLoopGroup group;
     private final Timers timers;
     private final TransportLimits limits;
     private final AddressLookup lookup = new AddressLookup();
 
-    /** {@code group} stays the caller's. */
+    /** The caller keeps ownership of {@code group}. */
     public GuestClient(EventLoopGroup group, Timers timers, TransportLimits limits) {
         this.group = group;
         this.timers = timers;
@@ -37,11 +37,11 @@ public final class GuestClient implements AutoCloseable {
     }
 
     /**
-     * Connects, checks the server against {@code trust}, asks, and completes with the answer. Fails with
-     * {@link PeerException}: refused, unreachable (also: a server that is not trusted, or that lets no guests in), timed
-     * out after the question was sent, or failed there, with the server's words.
+     * Connects, verifies the server against {@code trust}, sends the request, and completes with the response. Fails
+     * with a {@link PeerException}: refused; unreachable, which includes an untrusted server or one that accepts no
+     * joining nodes; timed out after the request was sent; or failed remotely, with the server's message.
      *
-     * @param body makes the question from what a proof must be bound to: SHA-256 of the server's certificate
+     * @param body builds the request from the channel binding, which is the SHA-256 of the server's certificate
      */
     public CompletionStage<byte[]> request(
             NodeAddress to, GuestTrust trust, String subject, Function<byte[], byte[]> body, Duration timeout) {
@@ -57,7 +57,7 @@ public final class GuestClient implements AutoCloseable {
                     if (unknown == null) {
                         connect(loop, address, to.port(), engine, call);
                     } else {
-                        call.end(Kind.UNREACHABLE, "no address is known for this host name");
+                        call.end(Kind.UNREACHABLE, "cannot resolve this host name");
                     }
                 }));
         CompletableFuture<byte[]> answer = call.answer();
@@ -87,7 +87,7 @@ public final class GuestClient implements AutoCloseable {
                 boolean refused = ConnectionRefused.is(cause);
                 call.end(
                         refused ? Kind.REFUSED : Kind.UNREACHABLE,
-                        refused ? "nobody listens there" : "cannot connect: " + cause.getMessage());
+                        refused ? "connection refused" : "cannot connect: " + cause.getMessage());
             }
         });
     }

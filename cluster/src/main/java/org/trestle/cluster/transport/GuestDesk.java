@@ -10,7 +10,7 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
-/** Lets guests in: only while the policy says so, few at a time, few a minute. Thread-safe. */
+/** Admits joining nodes while the policy allows it, with a concurrency limit and a rate limit. Thread-safe. */
 final class GuestDesk {
     private static final long MINUTE = 60_000_000_000L;
 
@@ -42,7 +42,7 @@ final class GuestDesk {
         return handlers.get(subject);
     }
 
-    /** The handshake for a guest of this kind; null when none is let in now. */
+    /** Returns the TLS engine for a joining node of this kind, or null if none is admitted now. */
     @Nullable
     SSLEngine engine(GuestKind kind, PeerTls tls) {
         GuestPolicy now = policy;
@@ -58,14 +58,17 @@ final class GuestDesk {
         return engine;
     }
 
-    /** What this node shows to a guest of this kind; null when the policy changed in between. */
+    /**
+     * Returns the certificate that this node presents to a joining node of this kind, or null if the policy has changed
+     * in the meantime.
+     */
     @Nullable
     X509Certificate shown(GuestKind kind, PeerTls tls) {
         TlsCredential own = kind == GuestKind.INVITED ? tls.credential() : policy.credential();
         return own == null ? null : own.chain().get(0);
     }
 
-    /** Checked again after the handshake. */
+    /** Verifies the certificate again after the handshake. */
     void check(X509Certificate certificate) throws CertificateException {
         if (!policy.trusted(certificate)) {
             throw new CertificateException("the certificate is not in the trust bundle");

@@ -2,11 +2,11 @@ package org.trestle.cluster.transport;
 
 import org.jspecify.annotations.Nullable;
 
-/** How somebody who is no member comes to the cluster port; the name is the TLS server name that it asks for. */
+/** How a joining node authenticates on the cluster port. Each kind has its own TLS server name (SNI). */
 enum GuestKind {
-    /** Without a certificate, to prove an invitation. */
+    /** With an invitation and no certificate. */
     INVITED("trestle-guest"),
-    /** With a certificate of the trust bundle. */
+    /** With a certificate from the trust bundle. */
     TRUSTED("trestle-trust");
 
     private final String serverName;

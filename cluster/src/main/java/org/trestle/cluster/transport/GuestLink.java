@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
-/** A guest's connection: one short question, one answer, closed. */
+/** The server side of a joining node's connection. It handles one short request and then closes. */
 final class GuestLink extends ChannelInboundHandlerAdapter implements FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(GuestLink.class);
 
@@ -95,7 +95,7 @@ final class GuestLink extends ChannelInboundHandlerAdapter implements FrameSink 
 
     @Override
     public void heard() {
-        // A guest is nobody whose life is watched.
+        // The liveness of joining nodes is not tracked.
     }
 
     @Override
@@ -120,8 +120,8 @@ final class GuestLink extends ChannelInboundHandlerAdapter implements FrameSink 
         try {
             return handler.apply(guest, body);
         } catch (RuntimeException failed) {
-            LOG.error("{} a guest's question failed", guest, failed);
-            return CompletableFuture.failedFuture(new IllegalStateException("it failed there"));
+            LOG.error("{} the handler of a joining node's request failed", guest, failed);
+            return CompletableFuture.failedFuture(new IllegalStateException("internal error on the remote node"));
         }
     }
 

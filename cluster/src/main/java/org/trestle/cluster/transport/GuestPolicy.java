@@ -4,12 +4,12 @@ import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether guests are let in, asked at each TLS hello: while neither an invitation is open nor a trust bundle installed,
- * a connection that is not a node's ends before its handshake. Called on event loops: must answer at once.
+ * Decides at each TLS ClientHello whether joining nodes are admitted. Without an open invitation or an installed trust
+ * bundle, a connection from a non-member is closed before its handshake. Called on event loops, so it must not block.
  */
 public interface GuestPolicy {
 
-    /** Lets nobody in. */
+    /** Admits no joining node. */
     GuestPolicy CLOSED = new GuestPolicy() {
         @Override
         public boolean open() {
@@ -27,10 +27,12 @@ public interface GuestPolicy {
         }
     };
 
-    /** Whether an invitation is open, so that somebody without a certificate may come to prove it. */
+    /** Returns whether an invitation is open, so that a node without a certificate may connect to present it. */
     boolean open();
 
-    /** What this node shows to a guest of the trust bundle: a certificate in that bundle; null when there is none. */
+    /**
+     * Returns the credential from the trust bundle that this node presents to joining nodes, or null if there is none.
+     */
     @Nullable
     TlsCredential credential();
 

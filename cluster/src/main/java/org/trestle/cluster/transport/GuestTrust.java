@@ -11,14 +11,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
-/** By what a guest recognises the cluster that it asks, and what it shows of itself. */
+/** How a joining node authenticates the cluster and itself. */
 public sealed interface GuestTrust {
 
     /**
-     * By the fingerprint in an invitation: the server must be a node of the cluster with this authority. The guest shows
-     * no certificate.
+     * Trust based on an invitation: the server must be a node of the cluster whose CA has this fingerprint. The joining
+     * node presents no certificate.
      *
-     * @param authority SHA-256 of the authority's certificate, 64 hexadecimal digits
+     * @param authority SHA-256 of the CA certificate, as 64 hexadecimal digits
      */
     record Invited(String authority) implements GuestTrust {
         public Invited {
@@ -29,24 +29,23 @@ public sealed interface GuestTrust {
     }
 
     /**
-     * By a trust bundle: the server must show a certificate of the bundle, and the guest shows its own.
+     * Trust based on a bundle: both sides must present a certificate from it.
      *
-     * @param own the guest's certificate, which must be in the server's bundle
-     * @param trusted whether the guest's bundle holds a certificate
+     * @param own the joining node's certificate, which must be in the server's bundle
+     * @param trusted tests whether the joining node's bundle contains a certificate
      */
     record Trusted(TlsCredential own, Predicate<X509Certificate> trusted) implements GuestTrust {}
 
-    /** The TLS server name of guests of this kind. */
     private GuestKind kind() {
         return this instanceof Invited ? GuestKind.INVITED : GuestKind.TRUSTED;
     }
 
-    /** The name to ask for in the TLS hello. */
+    /** Returns the server name (SNI) for the TLS ClientHello. */
     default String serverName() {
         return kind().serverName();
     }
 
-    /** TLS with this trust. */
+    /** Creates a TLS context that applies this trust. */
     default SSLContext context(Supplier<Instant> now) {
         if (this instanceof Trusted bundle) {
             return PeerTls.context(bundle.own, PinnedTrust.of(bundle.trusted));
@@ -66,7 +65,7 @@ public sealed interface GuestTrust {
         }
         throw new CertificateException(
                 isNode(chain.get(0))
-                        ? "it belongs to another cluster than the one that invited"
+                        ? "it belongs to a different cluster than the one that issued the invitation"
                         : "that port is not for nodes, but for clients; nodes use 5290, or the port that \"xmpp cluster"
                                 + " invite\" has printed");
     }
@@ -84,10 +83,10 @@ public sealed interface GuestTrust {
         try {
             authority.verify(authority.getPublicKey());
         } catch (GeneralSecurityException forged) {
-            throw new CertificateException("the cluster's authority is not signed by itself", forged);
+            throw new CertificateException("the cluster's CA certificate is not self-signed", forged);
         }
         if (authority.getBasicConstraints() < 0) {
-            throw new CertificateException("the invitation's authority is none");
+            throw new CertificateException("the certificate named in the invitation is not a CA certificate");
         }
     }
 }

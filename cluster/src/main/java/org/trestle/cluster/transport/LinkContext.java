@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
-/** What all links of one transport share. */
+/** The state shared by all links of one transport. */
 final class LinkContext {
     private static final Logger LOG = LoggerFactory.getLogger(LinkContext.class);
 
@@ -47,10 +47,10 @@ final class LinkContext {
     final Map<String, BiConsumer<NodeId, ByteBuf>> tellHandlers = new ConcurrentHashMap<>();
     final List<Consumer<NodeId>> refusedListeners = new CopyOnWriteArrayList<>();
 
-    /** Told of a peer that has dialled this node. */
+    /** Notified when a peer has connected to this node. */
     volatile Consumer<NodeId> called = node -> {};
 
-    /** Peers whose version of the protocol this node does not speak: each is complained of once. */
+    /** Peers with an incompatible protocol version, each of which is logged once. */
     private final Set<NodeId> foreign = ConcurrentHashMap.newKeySet();
 
     private final boolean epoll;
@@ -101,14 +101,14 @@ final class LinkContext {
         return book.get(node);
     }
 
-    /** A member speaks a version that this node does not. */
+    /** Logs once that a member has an incompatible protocol version. */
     void foreign(Peer peer, int version) {
         if (foreign.add(peer.node())) {
             LOG.warn("{}: {}", peer, Frames.foreign(version));
         }
     }
 
-    /** A member speaks a version that this node does, too. */
+    /** Notes that a member has a compatible protocol version. */
     void greeted(Peer peer) {
         if (!foreign.isEmpty()) {
             foreign.remove(peer.node());
@@ -132,8 +132,9 @@ final class LinkContext {
     }
 
     /**
-     * Lets the system end a connection whose path is dead, or that the other end gave up in a partition. It would stay open for minutes
-     * or hours, and its node would not count as {@linkplain Ties#areAbandoned ended} when it is killed.
+     * Enables TCP keep-alive, so that the kernel closes a connection whose path is dead or that the peer dropped during
+     * a partition. It would otherwise stay open for minutes or hours, and a later crash of that node would not be
+     * {@linkplain Ties#areAbandoned detected}.
      */
     void watchPath(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);

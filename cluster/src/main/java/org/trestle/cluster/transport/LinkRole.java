@@ -2,11 +2,11 @@ package org.trestle.cluster.transport;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a link is for, said in the greeting of the node that dialled it; the number is what travels. */
+/** The purpose of a link, with its code on the wire. The connecting node states it in its greeting. */
 enum LinkRole {
-    /** The dialling node's requests, and the answers to them. */
+    /** The connecting node's requests and their responses. */
     REQUESTS(1),
-    /** One-way messages of one event loop of the dialling node. */
+    /** One-way messages from one event loop of the connecting node. */
     TELLS(2);
 
     private final int code;

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
-/** One event loop's one-way links, one a peer. Changed on that loop only; others may look whether one is there. */
+/** One event loop's one-way links, one per peer. Only that loop modifies them; other threads may look them up. */
 final class LoopLinks {
     private final LinkContext context;
     private final EventLoop loop;
@@ -28,7 +28,7 @@ final class LoopLinks {
         return links.get(node);
     }
 
-    /** Has links to exactly these peers afterwards, at these addresses. */
+    /** Opens and closes links so that exactly these peers are connected, at these addresses. */
     void update(Collection<Peer> peers) {
         Map<NodeId, Peer> wanted = new HashMap<>();
         peers.forEach(peer -> wanted.put(peer.node(), peer));
@@ -36,7 +36,7 @@ final class LoopLinks {
             Peer peer = wanted.get(link.peer().node());
             boolean gone = peer == null || !peer.address().equals(link.peer().address());
             if (gone) {
-                link.close("it is no longer a member there");
+                link.close("it is no longer a member at that address");
             }
             return gone;
         });

@@ -20,9 +20,9 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The transport over TCP and mutual TLS 1.3. Only nodes with a certificate of the cluster's own authority that are in
- * the address book are spoken to or listened to. Calls from threads that are no event loop of the group use the links of
- * the group's first loop.
+ * The transport over TCP with mutual TLS 1.3. It communicates only with nodes that have a certificate from the
+ * cluster's CA and are in the address book. Threads that are not event loops of the group use the links of its first
+ * loop.
  */
 public final class NettyTransport implements PeerTransport {
     private final LinkContext context;
@@ -64,12 +64,12 @@ public final class NettyTransport implements PeerTransport {
         context.called = node -> planes.forEach(plane -> plane.redial(node));
     }
 
-    /** Opens the cluster port; fails with an {@link java.io.IOException} that names it, and what to do. */
+    /** Opens the cluster port. Fails with an {@link java.io.IOException} that names the port and says what to do. */
     public CompletionStage<Void> start(NodeAddress bind) {
         return listener.bind(bind.host(), bind.port());
     }
 
-    /** Opens some free port of {@code host}; {@link #port} tells which. */
+    /** Opens a free port on {@code host}, which {@link #port} then returns. */
     public CompletionStage<Void> startOnFreePort(String host) {
         return listener.bind(host, 0);
     }
@@ -79,7 +79,7 @@ public final class NettyTransport implements PeerTransport {
         return listener.port();
     }
 
-    /** From now on this node is {@code identity}: all connections are closed, and dialled again with it. */
+    /** Switches to {@code identity}. All connections are closed and established again with it. */
     public void identity(TransportIdentity identity) {
         synchronized (bookLock) {
             Map<NodeId, NodeAddress> book = new HashMap<>();
@@ -91,17 +91,20 @@ public final class NettyTransport implements PeerTransport {
         }
     }
 
-    /** Who may come without being a member; nobody until this is called. */
+    /** Sets the policy for joining nodes. None is admitted until this is called. */
     public void guests(GuestPolicy policy) {
         guests.policy(policy);
     }
 
-    /** Answers the one question of a guest. A failed stage's message is sent to the guest: no secrets in it. */
+    /**
+     * Registers the handler for a joining node's request. A failure's message is sent to that node, so it must not
+     * contain secrets.
+     */
     public void handleGuest(String subject, BiFunction<Guest, byte[], CompletionStage<byte[]>> handler) {
         guests.handle(Frames.subject(subject), handler);
     }
 
-    /** Closes the port and every connection; requests that wait fail. */
+    /** Closes the port and all connections. Pending requests fail. */
     public CompletionStage<Void> close() {
         synchronized (bookLock) {
             addresses(Map.of());

@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import org.trestle.cluster.api.NodeId;
 
-/** How a certificate names its node: a URI {@code urn:trestle:node:<id>} among the subject alternative names. */
+/** Encodes a node ID in a certificate, as the subject alternative name {@code urn:trestle:node:<id>}. */
 public final class NodeName {
     private static final String PREFIX = "urn:trestle:node:";
     private static final int URI_NAME = 6;
@@ -18,7 +18,7 @@ public final class NodeName {
         return PREFIX + node.value();
     }
 
-    /** The one node that {@code certificate} names; fails when it names none, two, or one in a wrong way. */
+    /** Returns the node that {@code certificate} names. Fails unless it has exactly one well-formed node name. */
     public static NodeId of(X509Certificate certificate) throws CertificateException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         NodeId found = null;

@@ -5,9 +5,9 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * A line of the address book.
+ * An entry of the address book.
  *
- * @param heard when the last byte came from there, in nanoseconds of the timers; 0 when never
+ * @param heard when the last byte from this peer arrived, in the timers' nanoseconds; 0 if never
  */
 record Peer(NodeId node, NodeAddress address, AtomicLong heard, Ties ties) {
 

@@ -1,16 +1,16 @@
 package org.trestle.cluster.transport;
 
-/** A message that got no answer. */
+/** A request to a peer failed or got no response. */
 public final class PeerException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /** What went wrong. */
     public enum Kind {
-        /** Nobody listens at the peer's address: the request was not seen. */
+        /** The connection was refused, so the peer did not receive the request. */
         REFUSED,
-        /** No connection, or no address: the request was not seen. */
+        /** There is no connection or no address, so the peer did not receive the request. */
         UNREACHABLE,
-        /** Sent, and no answer in time or the connection was lost: the outcome is unknown. */
+        /** The request was sent, but it timed out or the connection was lost. Its outcome is unknown. */
         TIMEOUT,
         /** The peer answered that its handler failed. */
         FAILED

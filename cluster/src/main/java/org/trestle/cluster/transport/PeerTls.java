@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
 
-/** Mutual TLS 1.3 between nodes with one identity; replaced as a whole when the identity changes. */
+/** The mutual TLS 1.3 configuration for one node identity. It is replaced when the identity changes. */
 final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
 
@@ -43,8 +43,9 @@ final class PeerTls {
         this.trust = new PeerTrust(
                 identity.authorities(),
                 now,
-                new ClockWatch(words -> LOG.warn("this node and others do not believe each other: {}", words)));
-        // The authority goes along: a guest that knows only its fingerprint checks the rest with it.
+                new ClockWatch(
+                        words -> LOG.warn("this node and its peers reject each other's certificates: {}", words)));
+        // Include the CA certificate, so that a joining node that knows only its fingerprint can verify the chain.
         List<X509Certificate> chain = new ArrayList<>();
         chain.add(identity.certificate());
         for (X509Certificate authority : identity.authorities()) {
@@ -59,7 +60,10 @@ final class PeerTls {
         this.accepting = forNodes(SslContextBuilder.forServer(credential.keys()).clientAuth(ClientAuth.REQUIRE));
     }
 
-    /** BoringSSL where it loads: Java's own is slow until it is compiled, which is just when a node opens all its links. */
+    /**
+     * Uses BoringSSL if it is available. The JDK's TLS is slow until the JIT has compiled it, which is just when a node
+     * opens all its links.
+     */
     private SslContext forNodes(SslContextBuilder builder) {
         try {
             return builder.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
@@ -72,7 +76,7 @@ final class PeerTls {
         }
     }
 
-    /** A buffer of the kind that is encrypted without being copied first. */
+    /** Allocates a buffer that the TLS provider can encrypt without copying it first. */
     static ByteBuf buffer(ByteBufAllocator allocator, int bytes) {
         return OpenSsl.isAvailable() ? allocator.directBuffer(bytes) : allocator.heapBuffer(bytes);
     }
@@ -92,7 +96,7 @@ final class PeerTls {
         return identity;
     }
 
-    /** What is wrong with this machine's clock; null when nothing is known to be. */
+    /** Returns a description of a known problem with the local clock, or null. */
     @Nullable
     String clockDoubt() {
         return trust.clockDoubt();
@@ -102,22 +106,28 @@ final class PeerTls {
         return credential;
     }
 
-    /** For a connection that this node dials. Without a host, so that no session is kept to resume. */
+    /**
+     * Creates the engine for an outbound connection. It has no peer host, so that no TLS session is cached for
+     * resumption.
+     */
     SSLEngine client() {
         return dialling.newEngine(ByteBufAllocator.DEFAULT);
     }
 
-    /** For a connection that this node accepts: without a certificate of the cluster the handshake fails. */
+    /**
+     * Creates the engine for an inbound connection. The handshake fails unless the peer has a certificate of the
+     * cluster.
+     */
     SSLEngine server() {
         return accepting.newEngine(ByteBufAllocator.DEFAULT);
     }
 
-    /** Shows this node's certificate and asks for none. */
+    /** Creates a context that presents this node's certificate and requests no client certificate. */
     SSLContext forInvited() {
         return context(credential, PinnedTrust.of(nobody -> false));
     }
 
-    /** What ties a proof to the server that showed {@code certificate}. */
+    /** Returns the channel binding that ties a proof to the server that presented {@code certificate}. */
     static byte[] binding(X509Certificate certificate) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
@@ -133,7 +143,7 @@ final class PeerTls {
         return engine;
     }
 
-    /** Who is at the other end, after the handshake. */
+    /** Returns the ID of the authenticated peer after the handshake. */
     NodeId peer(SSLSession session, boolean isServer) throws CertificateException {
         return trust.node(certificate(session), isServer);
     }

@@ -14,8 +14,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * Messages between nodes that know each other by certificate. Subjects are short names, registered before the first
- * message arrives. Handlers run on an event loop and must not block. Any thread may call.
+ * Exchanges messages between nodes that authenticate each other by certificate. A subject is a short name, whose
+ * handler is registered before the first message arrives. Handlers run on an event loop and must not block.
+ * Thread-safe.
  */
 public interface PeerTransport {
 
@@ -30,57 +31,64 @@ public interface PeerTransport {
     }
 
     /**
-     * Asks {@code to} and completes with its answer. Requests of one subject to one node are sent in the order of the
-     * calls. Fails with {@link PeerException}: refused (nobody listens there), unreachable, timed out, or failed there.
+     * Sends a request to {@code to} and completes with the response. Requests with the same subject and destination are
+     * sent in call order. Fails with a {@link PeerException}: refused, unreachable, timed out, or failed remotely.
      */
     CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout);
 
-    /** Answers requests; a failed stage tells the asker that it failed, with the message. */
+    /** Registers a request handler. If its stage fails, the failure's message is sent to the caller. */
     void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler);
 
-    /** The event loop whose links the calling thread uses: its own, or some one for a thread that is no event loop. */
+    /** Returns the event loop whose links the calling thread uses. For an event loop thread, that is its own loop. */
     EventExecutor loop();
 
     /**
-     * Sends without an answer, on the calling event loop's own link to that node, flushed once per loop turn; takes the
-     * reference of {@code body}. False when there is no connected link or its queue is full: the message is gone.
+     * Sends a one-way message on the calling event loop's link to that node, and takes ownership of {@code body}. The
+     * link is flushed once per loop iteration. Returns false and drops the message if the link is down or its queue is
+     * full.
      */
     boolean tell(NodeId to, String subject, ByteBuf body);
 
-    /** Whether that node has a connection to this one, over which more may come. */
+    /** Returns whether that node has an inbound connection to this one, on which more messages may arrive. */
     default boolean hears(NodeId from) {
         return false;
     }
 
-    /** Brings out now what the calling event loop has told {@code to}. */
+    /** Flushes the calling event loop's messages to {@code to} now. */
     default void flush(NodeId to) {}
 
-    /** True while the calling loop's link to {@code to} takes more without queueing much. */
+    /** Returns whether the calling loop's link to {@code to} is below its high-water mark. */
     boolean writable(NodeId to);
 
     /** Runs {@code task} on the calling loop once its link to {@code to} is writable again, or gone. */
     void onWritable(NodeId to, Runnable task);
 
-    /** Receives what was told; the handler must not keep the buffer. */
+    /** Registers the handler for one-way messages. It must not retain the buffer. */
     void onTold(String subject, BiConsumer<NodeId, ByteBuf> handler);
 
-    /** Whom this node may talk to, and where. Peers that are not in the book are not spoken to, and are not listened to. */
+    /** Sets the address book. This node neither connects to nor accepts peers that are not in it. */
     void addresses(Map<NodeId, NodeAddress> book);
 
-    /** {@link org.trestle.cluster.time.Timers#nanos} of the last byte from that node; 0 when never. */
+    /**
+     * Returns the {@link org.trestle.cluster.time.Timers#nanos} of the last byte from that node, or 0 if there was
+     * none.
+     */
     long lastHeard(NodeId node);
 
-    /** Why this node does not believe any other, for the operator; null when there is no such reason. */
+    /** Returns an operator message that explains why this node rejects its peers, or null if it does not. */
     default @Nullable String complaint() {
         return null;
     }
 
     /**
-     * Whether all connections with that node have ended, and as those of a process do that has ended itself. A firewall that
-     * rejects does not look like that; a proxy between two nodes that ends does.
+     * Returns whether all connections to that node are closed in a way that indicates that its process exited. A
+     * rejecting firewall looks different, but the exit of a TCP proxy between the nodes looks the same.
      */
     boolean abandoned(NodeId node);
 
-    /** Told when a connection to a peer is refused: nobody listens there any more, or a firewall says so. */
+    /**
+     * Registers a listener for refused connections, which mean that the peer is not listening or that a firewall
+     * rejects them.
+     */
     Subscription onRefused(Consumer<NodeId> listener);
 }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * Believes certificates that the cluster's own authority issued directly, for this end of TLS, for now, and that name
- * exactly one node. The machine's trust store and host names play no part.
+ * Trusts a certificate that the cluster's CA issued directly, that has the right key usage, is currently valid, and
+ * names exactly one node. The system trust store and host names are ignored.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     private static final String SERVER = "1.3.6.1.5.5.7.3.1";
@@ -30,18 +30,18 @@ final class PeerTrust extends X509ExtendedTrustManager {
         this.clock = clock;
     }
 
-    /** What is wrong with this machine's clock; null when nothing is known to be. */
+    /** Returns a description of a known problem with the local clock, or null. */
     @Nullable
     String clockDoubt() {
         return clock.doubt(now.get());
     }
 
-    /** The node that {@code certificate} makes its holder, as a server or as a client. */
+    /** Verifies {@code certificate} for server or client use, and returns the node that it identifies. */
     NodeId node(X509Certificate certificate, boolean asServer) throws CertificateException {
         Instant time = now.get();
         clock.check(certificate, time);
         if (certificate.getBasicConstraints() >= 0) {
-            throw new CertificateException("the certificate is an authority's, not a node's");
+            throw new CertificateException("the certificate is a CA certificate, not a node certificate");
         }
         List<String> purposes = certificate.getExtendedKeyUsage();
         if (purposes == null || !purposes.contains(asServer ? SERVER : CLIENT)) {
@@ -58,11 +58,11 @@ final class PeerTrust extends X509ExtendedTrustManager {
                     certificate.verify(authority.getPublicKey());
                     return authority;
                 } catch (GeneralSecurityException forged) {
-                    throw new CertificateException("the certificate's signature is not the authority's", forged);
+                    throw new CertificateException("the certificate is not signed by the cluster's CA", forged);
                 }
             }
         }
-        throw new CertificateException("the certificate is not from this cluster's authority");
+        throw new CertificateException("the certificate was not issued by this cluster's CA");
     }
 
     private void check(X509Certificate @Nullable [] chain, boolean asServer) throws CertificateException {

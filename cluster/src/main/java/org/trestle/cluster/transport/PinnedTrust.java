@@ -9,10 +9,13 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Believes a chain by one look at it; issuers and dates play no part unless the look says so. */
+/**
+ * A trust manager that delegates to a single check. Issuers and validity dates are ignored unless that check verifies
+ * them.
+ */
 final class PinnedTrust extends X509ExtendedTrustManager {
 
-    /** Looks at the other side's certificate and what it sent along. */
+    /** Verifies the peer's certificate chain. */
     interface Look {
         void at(List<X509Certificate> chain) throws CertificateException;
     }
@@ -23,7 +26,7 @@ final class PinnedTrust extends X509ExtendedTrustManager {
         this.look = look;
     }
 
-    /** Believes exactly the certificates that {@code trusted} knows. */
+    /** Trusts exactly the certificates that {@code trusted} accepts. */
     static PinnedTrust of(Predicate<X509Certificate> trusted) {
         return new PinnedTrust(chain -> {
             if (!trusted.test(chain.get(0))) {

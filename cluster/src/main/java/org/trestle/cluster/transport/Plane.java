@@ -53,7 +53,7 @@ final class Plane implements PeerTransport {
     void hangUp(NodeId node) {
         RequestLink link = requestLinks.remove(node);
         if (link != null) {
-            link.loop().execute(() -> link.close("it is no longer a member there"));
+            link.loop().execute(() -> link.close("it is no longer a member at that address"));
         }
     }
 
@@ -71,7 +71,7 @@ final class Plane implements PeerTransport {
 
     /** Reconnects the one-way links to a node. Unlike a request link, they cannot detect that the peer does not read. */
     void dropOneWayLinks(NodeId node) {
-        loops.forEach(loop -> loop.loop().execute(() -> loop.drop(node, "nothing was heard")));
+        loops.forEach(loop -> loop.loop().execute(() -> loop.drop(node, "the peer is not responding")));
     }
 
     /** Completes when every loop has run the tasks that were submitted before this call. */

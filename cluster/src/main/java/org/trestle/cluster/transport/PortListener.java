@@ -15,7 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster port: binds it, and gives every connection to a {@link SniSelector}. */
+/** Binds the cluster port and passes every connection to a {@link SniSelector}. */
 final class PortListener {
     private final LinkContext context;
     private final Accepted accepted;
@@ -28,7 +28,7 @@ final class PortListener {
         this.guests = guests;
     }
 
-    /** Fails with an {@link IOException} that names the address, and what to do. */
+    /** Fails with an {@link IOException} that names the address and says what to do. */
     CompletionStage<Void> bind(String host, int port) {
         CompletableFuture<Void> bound = new CompletableFuture<>();
         context.lookup.lookup(host).whenComplete((address, unknown) -> {
@@ -107,12 +107,14 @@ final class PortListener {
         return closed;
     }
 
-    /** Without epoll a port is free only when its loop has selected once more: who binds it again must not come before. */
+    /**
+     * Without epoll, a port is released only after its loop's next select. Completing earlier would make a rebind fail.
+     */
     private static void afterNextRound(Channel closing, CompletableFuture<Void> closed) {
         try {
             closing.eventLoop().schedule(() -> closed.complete(null), 1, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException ending) {
-            closed.complete(null); // the loop ends, and its ports with it
+            closed.complete(null); // the loop is shutting down, which closes its ports
         }
     }
 }

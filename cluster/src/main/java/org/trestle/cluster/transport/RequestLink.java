@@ -22,7 +22,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
-/** This node's requests to one peer, in order, over one link. */
+/** Sends this node's requests to one peer, in order, over one link. */
 final class RequestLink extends DialledLink {
 
     private record Question(String subject, byte[] body, long deadline, CompletableFuture<byte[]> answer) {}
@@ -37,20 +37,23 @@ final class RequestLink extends DialledLink {
     private long alarmAt;
     private long lastId;
 
-    /** {@code whenSilent} hears of a peer whose connections are probably dead, though the system does not say so. */
+    /**
+     * {@code whenSilent} is notified of a peer whose connections are probably dead, although the kernel has not
+     * reported it.
+     */
     RequestLink(LinkContext context, EventLoop loop, Peer peer, Consumer<NodeId> whenSilent) {
         super(context, loop, peer, LinkRole.REQUESTS);
         this.whenSilent = whenSilent;
         this.timers = context.timers.on(loop);
     }
 
-    /** From any thread. */
+    /** Thread-safe. */
     CompletionStage<byte[]> ask(String subject, byte[] body, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         context().meters.request();
         if (open.incrementAndGet() > context().limits.pendingRequests()) {
             open.decrementAndGet();
-            return fail(answer, Kind.UNREACHABLE, "too many requests wait for an answer");
+            return fail(answer, Kind.UNREACHABLE, "too many pending requests");
         }
         long deadline = context().timers.nanos() + timeout.toNanos();
         Question question = new Question(subject, body, deadline, answer);
@@ -86,7 +89,7 @@ final class RequestLink extends DialledLink {
         if (out.add(FrameKind.REQUEST, question.subject, id, question.body)) {
             sent.put(id, question);
         } else {
-            finish(question, Kind.UNREACHABLE, "too much waits to be sent");
+            finish(question, Kind.UNREACHABLE, "the send queue is full");
         }
     }
 
@@ -120,23 +123,23 @@ final class RequestLink extends DialledLink {
                 open.decrementAndGet();
                 question.answer.complete(ByteBufUtil.getBytes(body));
                 rest();
-            } // else it came too late: the asker has been told
+            } // otherwise the request has already timed out
         } else if (kind == FrameKind.FAILURE) {
             Question question = sent.remove(id);
             if (question != null) {
                 finish(question, Kind.FAILED, body.toString(StandardCharsets.UTF_8));
             }
         } else {
-            drop("it sent a " + kind + " where an answer belongs");
+            drop("it sent a " + kind + " instead of a response");
         }
     }
 
     @Override
     void writabilityChanged(boolean writable) {
-        // Requests are bounded by number and bytes; nobody waits for room.
+        // Requests are limited by count and size, so no caller waits for writability.
     }
 
-    /** While nobody waits for an answer, nothing has to wake this node. */
+    /** Cancels the timer while no request is pending, so that an idle node is not woken. */
     private void rest() {
         Timers.Timer set = alarm;
         if (set != null && sent.isEmpty() && unsent.isEmpty()) {

@@ -9,11 +9,11 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the name that a TLS client asks for before anything is answered: guests ask for a name of their own, and get a
- * handshake without the cluster's trust; everybody else must be a node.
+ * Reads the SNI name from the ClientHello before responding. Joining nodes use special names and get a handshake that
+ * does not require a cluster certificate. All other clients must authenticate as members.
  */
 final class SniSelector extends AbstractSniHandler<SSLEngine> {
-    /** No honest hello comes near it. */
+    /** Far larger than any legitimate ClientHello. */
     private static final int LONGEST = 16 << 10;
 
     private final LinkContext context;
@@ -43,7 +43,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     protected void onLookupComplete(ChannelHandlerContext ctx, @Nullable String name, Future<SSLEngine> found) {
         if (!found.isSuccess()) {
             if (refused) {
-                return; // the closing channel offers the same hello again
+                return; // the closing channel delivers the same ClientHello again
             }
             refused = true;
             context.meters.rejected(TransportMeters.Reason.GUESTS_CLOSED);
@@ -67,7 +67,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
         pipeline.replace(this, "tls", ssl);
     }
 
-    /** Why a guest's handshake is not even begun. */
+    /** Signals that joining nodes are not admitted, so no handshake is started. */
     private static final class GuestsClosedException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One-way messages from one event loop to one peer, in order. */
+/** Sends one-way messages from one event loop to one peer, in order. */
 final class TellLink extends DialledLink {
-    /** Tasks that wait for room; further ones run at once and look for themselves. */
+    /**
+     * Maximum number of tasks that wait for writability. Further tasks run immediately and must check it themselves.
+     */
     private static final int MOST_WAITING = 1 << 16;
 
     private List<Runnable> waiting = new ArrayList<>();
@@ -34,7 +36,7 @@ final class TellLink extends DialledLink {
         return true;
     }
 
-    /** Brings out what was told now, not at the end of the loop's turn. */
+    /** Flushes now instead of at the end of the loop iteration. */
     void flush() {
         FrameWriter out = outbox;
         if (out != null) {
@@ -42,7 +44,7 @@ final class TellLink extends DialledLink {
         }
     }
 
-    /** From any thread. */
+    /** Thread-safe. */
     boolean writable() {
         return writable;
     }

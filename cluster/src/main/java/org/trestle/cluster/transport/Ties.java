@@ -2,7 +2,10 @@ package org.trestle.cluster.transport;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The connections with one peer, whoever dialled them, and whether one ended as those of a process that ends do. */
+/**
+ * Counts the inbound and outbound connections of one peer, and records whether one ended in a way that indicates
+ * process exit.
+ */
 final class Ties {
     private final AtomicInteger open = new AtomicInteger();
     private volatile boolean abandoned;
@@ -19,7 +22,7 @@ final class Ties {
         open.decrementAndGet();
     }
 
-    /** Whether none is left and the process that had the last ones has ended. */
+    /** Returns whether no connection remains and the peer's process has exited. */
     boolean areAbandoned() {
         return abandoned && open.get() == 0;
     }

@@ -10,17 +10,17 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one end of a TLS connection shows.
+ * The key and certificate chain that one side of a TLS connection presents.
  *
  * @param key the private key of the first certificate
- * @param chain the end's own certificate, then its issuers
+ * @param chain its own certificate, followed by the issuers
  */
 public record TlsCredential(PrivateKey key, List<X509Certificate> chain) {
 
     public TlsCredential {
         chain = List.copyOf(chain);
         if (chain.isEmpty()) {
-            throw new IllegalArgumentException("no certificate to show");
+            throw new IllegalArgumentException("the certificate chain is empty");
         }
     }
 
@@ -33,7 +33,7 @@ public record TlsCredential(PrivateKey key, List<X509Certificate> chain) {
         return "TlsCredential[" + chain.get(0).getSubjectX500Principal().getName() + "]";
     }
 
-    /** Always shows the one credential, whatever names the other side suggests. */
+    /** Always presents the one credential, regardless of the issuers that the peer requests. */
     private static final class Keys extends X509ExtendedKeyManager {
         private static final String ALIAS = "node";
         private final TlsCredential credential;

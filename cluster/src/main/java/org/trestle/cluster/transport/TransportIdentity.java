@@ -5,7 +5,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import org.trestle.cluster.api.NodeId;
 
-/** What a node shows to its peers on the cluster port, and whose certificates it believes there. */
+/** The credential that a node presents on the cluster port, and the CAs that it trusts there. */
 public interface TransportIdentity {
 
     NodeId node();
@@ -15,6 +15,6 @@ public interface TransportIdentity {
     /** Names {@link #node} in a URI of its subject alternative names, and is issued by one of {@link #authorities}. */
     X509Certificate certificate();
 
-    /** The cluster's own authority; two while it is being replaced. Nobody else's certificates are believed. */
+    /** Returns the cluster's CA, or two while it is being replaced. No other CA is trusted. */
     List<X509Certificate> authorities();
 }

@@ -3,21 +3,21 @@ package org.trestle.cluster.transport;
 import java.time.Duration;
 
 /**
- * What the transport does at most. Nothing in it grows beyond these.
+ * The limits of all queues, connections and timeouts of the transport.
  *
- * @param frameBytes the longest frame, in both directions; a longer one closes its link
- * @param pendingRequests requests to one peer without an answer; more are refused as unreachable
- * @param queueBytes bytes waiting in one link; more are refused
- * @param connectionsPerPeer connections that one peer may have here; a new one closes the oldest
- * @param handshakes connections that have not shown yet who they are; more are closed
- * @param handshakeTime from connecting until the peer is known
- * @param redialFirst the pause after the first failed dial; it doubles
- * @param redialMost the longest pause between dials
- * @param silence a link on which a request timed out and nothing was read for this long is given up
- * @param guestBytes the longest frame of a guest
- * @param guests guests connected at a time
- * @param guestsPerMinute guests accepted in a minute
- * @param guestTime how long a guest may stay
+ * @param frameBytes the maximum frame size in both directions; a larger frame closes its link
+ * @param pendingRequests unanswered requests per peer; further requests fail as unreachable
+ * @param queueBytes queued bytes per link; further frames are refused
+ * @param connectionsPerPeer inbound connections per peer; a new one closes the oldest
+ * @param handshakes unauthenticated connections; further ones are closed
+ * @param handshakeTime the time from connecting until the peer must be authenticated
+ * @param redialFirst the initial reconnect delay, which doubles after each failure
+ * @param redialMost the maximum reconnect delay
+ * @param silence a link is closed if a request timed out and nothing was read for this long
+ * @param guestBytes the maximum frame size for a joining node
+ * @param guests concurrent connections of joining nodes
+ * @param guestsPerMinute connections of joining nodes per minute
+ * @param guestTime the maximum duration of a joining node's connection
  */
 public record TransportLimits(
         int frameBytes,

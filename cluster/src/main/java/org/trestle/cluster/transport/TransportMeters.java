@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The meters {@code cluster.transport.*}; their tags are fixed words. */
+/** The {@code cluster.transport.*} metrics. Their tag values come from fixed sets. */
 final class TransportMeters {
     /** Why a connection was closed or a frame dropped. */
     enum Reason {
@@ -68,7 +68,7 @@ final class TransportMeters {
                 .increment();
     }
 
-    /** A connection was closed because of what the other side is or did. */
+    /** Counts a connection that was closed because of the peer's identity or behavior. */
     void rejected(Reason reason) {
         registry.counter("cluster.transport.rejected", "reason", reason.name()).increment();
     }
@@ -77,7 +77,7 @@ final class TransportMeters {
         registry.counter("cluster.transport.guests", "outcome", outcome).increment();
     }
 
-    /** The next transport of this process counts its own links. */
+    /** Removes the gauge, so that the next transport in this process can register its own. */
     void close() {
         registry.remove(gauge);
     }

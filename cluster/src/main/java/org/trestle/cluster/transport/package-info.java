@@ -1,6 +1,6 @@
 /**
- * How nodes talk to each other: one mutual-TLS connection a direction, requests and one-way frames by subject, and
- * the guests who are not members yet. Decides who may speak; imports `api` and `time`.
+ * Communication between nodes: mutual-TLS connections in each direction, requests and one-way frames by subject, and
+ * requests from joining nodes. Authenticates and authorizes peers. Imports `api` and `time`.
  */
 @NullMarked
 package org.trestle.cluster.transport;

@@ -30,13 +30,13 @@ final class ByteFormatTest {
         String newer = "the row was written by a newer version of this program; update this node";
         assertEquals(newer, refusal(3, 0, 0, 0, 0));
         assertEquals(newer, refusal(255));
-        String cut = "the row is damaged: it ends too early";
+        String cut = "the row is damaged: it is truncated";
         assertEquals(cut, refusal());
         assertEquals(cut, refusal(2, 0, 0));
         assertEquals(cut, refusal(2, 0, 0, 0, 2, 7));
         assertEquals(cut, refusal(2, 127, 255, 255, 255, 7));
-        assertEquals("the row is damaged: its format is 1 and not 2", refusal(1, 0, 0, 0, 0));
-        assertEquals("the row is damaged: a field of -1 octets", refusal(2, 255, 255, 255, 255));
+        assertEquals("the row is damaged: its format version is 1 instead of 2", refusal(1, 0, 0, 0, 0));
+        assertEquals("the row is damaged: invalid field length -1", refusal(2, 255, 255, 255, 255));
     }
 
     @Test

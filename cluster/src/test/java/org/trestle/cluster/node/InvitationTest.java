@@ -66,9 +66,9 @@ final class InvitationTest {
         ClusterNode other = grounds.open(grounds.settings(data.resolve("n4"), 4));
         Grounds.await(other.initialize(progress -> {}));
         String foreign = refusal(three, Grounds.address(1), Grounds.invitation(other));
-        assertTrue(foreign.contains("another cluster"), foreign);
+        assertTrue(foreign.contains("a different cluster"), foreign);
         String nobody = refusal(three, Grounds.address(99), Grounds.invitation(one));
-        assertTrue(nobody.contains("nobody listens there"), nobody);
+        assertTrue(nobody.contains("connection refused"), nobody);
         grounds.agree(one, two);
     }
 

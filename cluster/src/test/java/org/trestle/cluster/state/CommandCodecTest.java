@@ -153,7 +153,7 @@ final class CommandCodecTest {
         Reply reply = Reply.decode(state.apply(7, command));
         assertEquals(Status.REJECTED, reply.status());
         assertEquals(7, reply.index());
-        assertTrue(reply.detail().startsWith("not a command: "), reply.detail());
+        assertTrue(reply.detail().startsWith("malformed command: "), reply.detail());
         assertEquals(before, state.digest());
     }
 

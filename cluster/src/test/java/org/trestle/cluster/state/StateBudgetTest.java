@@ -54,9 +54,7 @@ final class StateBudgetTest {
         assertEquals(20 << 20, machine.state.use().limit());
         Reply full = put(MESSAGES, "another/1", BIG);
         assertEquals(Status.FULL, full.status());
-        assertTrue(
-                full.detail().startsWith("messages that wait for users who are away take 57 MiB of the 9 MiB"),
-                full.detail());
+        assertTrue(full.detail().startsWith("offline messages take 57 MiB of the 9 MiB"), full.detail());
         assertTrue(full.detail().contains("TRESTLE_JAVA_OPTS=-Xmx"), full.detail());
         assertTrue(machine.state.use().alarm());
     }
@@ -162,7 +160,7 @@ final class StateBudgetTest {
         int kept = fill(MESSAGES, "greedy/%s");
         assertEquals(65, kept);
         Reply full = put("of-account.rosters", "greedy", BIG);
-        assertEquals("what is kept for greedy would take more than 6 MiB", full.detail());
+        assertEquals("the data stored for greedy would take more than 6 MiB", full.detail());
         assertEquals(Status.APPLIED, put(MESSAGES, "modest/1", BIG).status());
     }
 

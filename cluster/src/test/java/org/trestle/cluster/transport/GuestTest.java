@@ -130,7 +130,7 @@ final class GuestTest {
                 },
                 LONG));
         assertEquals(Kind.UNREACHABLE, why.kind());
-        assertTrue(why.getMessage().contains("another cluster"), why.getMessage());
+        assertTrue(why.getMessage().contains("a different cluster"), why.getMessage());
         assertFalse(asked.isDone(), "nothing was said to it");
     }
 

@@ -273,7 +273,7 @@ final class StrangersTest {
         b.addresses(Map.of(A, Mesh.address(impostor)));
         PeerException why = failure(b.request(A, "echo", new byte[] {1}, LONG));
         assertEquals(Kind.UNREACHABLE, why.kind());
-        assertTrue(why.getMessage().contains("not from this cluster's authority"), why.getMessage());
+        assertTrue(why.getMessage().contains("not issued by this cluster's CA"), why.getMessage());
     }
 
     @Test

@@ -42,7 +42,7 @@ final class HostedDomainTest {
     void aDamagedRowSaysWhichItIs() {
         for (String damaged : new String[] {"", "01", "01010005"}) {
             assertEquals(
-                    "the row of the domain a.test is damaged: it ends too early",
+                    "the row of the domain a.test is damaged: it is truncated",
                     assertThrows(IllegalStateException.class, () -> read(damaged))
                             .getMessage());
         }
