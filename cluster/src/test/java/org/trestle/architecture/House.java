@@ -12,11 +12,11 @@ import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
-/** The rules that hold in every module. */
+/** The architecture rules that apply to every module. */
 public final class House {
     /**
-     * Atomix drops the log behind a snapshot as soon as this has returned, so the snapshot must be on the disk by then: it has
-     * had ten seconds for that.
+     * This class may block. Atomix deletes the entries covered by a snapshot as soon as the call returns, so the
+     * snapshot must be on disk by then. It has already had ten seconds for that.
      */
     private static final String WAITS_FOR_THE_DISK = "org.trestle.cluster.raft.SnapshotOnDisk";
 
@@ -33,17 +33,19 @@ public final class House {
                 .importPackages(root);
     }
 
-    /** The classes below a package, of the module whose test calls this. */
+    /** Loads the classes below a package, in the module whose test calls this. */
     public static House of(String root) {
         return new House(root);
     }
 
-    /** No two packages import each other, over any number of steps. */
+    /** Checks that packages have no import cycles. */
     public House hasNoCycles() {
         return holds(slices().matching("org.trestle.(**)").should().beFreeOfCycles());
     }
 
-    /** Nobody sleeps, in tests either: time is simulated, and real processes are awaited by what they say. */
+    /**
+     * Checks that no class sleeps, not even a test. Time is simulated, and real processes are awaited by their output.
+     */
     public House neverSleeps() {
         noClasses()
                 .should()
@@ -55,7 +57,7 @@ public final class House {
         return this;
     }
 
-    /** Nobody waits for a future, except in the given packages. */
+    /** Checks that no class blocks on a future, except in the given packages. */
     public House neverBlocks(String... except) {
         return holds(noClasses()
                 .that()
@@ -70,12 +72,15 @@ public final class House {
                 .callMethod(CompletableFuture.class, "join"));
     }
 
-    /** Locks are named objects or lock-free; a synchronized method shows its lock to the world. */
+    /**
+     * Checks that no method is synchronized, which would expose its lock. Code uses private lock objects or is
+     * lock-free.
+     */
     public House hasNoSynchronizedMethods() {
         return holds(ArchRuleDefinition.noMethods().should().haveModifier(JavaModifier.SYNCHRONIZED));
     }
 
-    /** Classes of {@code from} import nothing of {@code to}. */
+    /** Checks that classes in {@code from} do not depend on {@code to}. */
     public House keepsOut(String to, String... from) {
         return holds(noClasses()
                 .that()
@@ -85,7 +90,7 @@ public final class House {
                 .resideInAnyPackage(to));
     }
 
-    /** Only classes of {@code only} import {@code what}. */
+    /** Checks that only classes in {@code only} depend on {@code what}. */
     public House confines(String what, String... only) {
         return holds(noClasses()
                 .that()
@@ -95,7 +100,7 @@ public final class House {
                 .resideInAnyPackage(what));
     }
 
-    /** Any other rule, on the main classes. */
+    /** Checks any other rule against the main classes. */
     public House holds(ArchRule rule) {
         rule.allowEmptyShould(true).check(main);
         return this;

@@ -1,4 +1,4 @@
-/** The rules of the house, as tests: each module's ArchitectureTest asks these of its own classes. */
+/** The architecture rules. Each module's ArchitectureTest applies them to its own classes. */
 @NullMarked
 package org.trestle.architecture;
 

@@ -35,7 +35,7 @@ import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** The bus over a network that eats messages, on simulated time. */
+/** Tests the bus on a lossy network, with simulated time. */
 final class TransportBusTest {
     private static final NodeId A = new NodeId("00000000000000aa");
     private static final NodeId B = new NodeId("00000000000000bb");
@@ -57,7 +57,7 @@ final class TransportBusTest {
     private final End a = new End(A);
     private final End b = new End(B);
 
-    /** What both know of each other's runs. */
+    /** The epochs of the nodes, shared by all of them. */
     private static final class Members implements MemberView {
         private final Map<NodeId, Long> runs = new HashMap<>(Map.of(A, 10L, B, 20L, C, 25L));
         private final Set<Long> ended = new HashSet<>();
@@ -198,7 +198,10 @@ final class TransportBusTest {
         assertEquals(50, a.returned.size());
     }
 
-    /** Its acknowledgement was lost: who gives back cannot know, and says so rather than lose it. */
+    /**
+     * The acknowledgement was lost. The sender cannot know whether the frame arrived, so it returns it rather than risk
+     * losing it.
+     */
     @Test
     void whatWasTakenAndNotAcknowledgedIsGivenBackToo() {
         a.bus.send(B, number(0));
@@ -236,7 +239,7 @@ final class TransportBusTest {
     void aNewRunOfTheReceiverBeginsAnew() {
         a.bus.send(B, number(0));
         pass(100);
-        members.runs.put(B, 40L); // the sender has applied it, the receiver is about to
+        members.runs.put(B, 40L); // the sender has applied the new epoch, but the receiver has not yet
         a.bus.send(B, number(1));
         a.bus.send(B, number(2));
         pass(100);

@@ -99,7 +99,7 @@ final class AppliedNewsTest {
         }
     }
 
-    /** Notes what is told, and lets others speak. */
+    /** A transport that records sent messages and lets the test inject received ones. */
     private static final class Wire implements PeerTransport {
         private final Map<String, BiConsumer<NodeId, ByteBuf>> handlers = new HashMap<>();
         private final List<String> told = new ArrayList<>();

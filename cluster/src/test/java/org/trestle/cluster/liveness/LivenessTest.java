@@ -66,7 +66,7 @@ final class LivenessTest {
         assertEquals(0, witness.directory().size(), "all five in one step");
     }
 
-    /** What it acknowledges until it has fenced itself must reach somebody. */
+    /** Until the node fences itself it acknowledges stanzas, and those must still be delivered. */
     @Test
     void aNodeBehindAFirewallThatRejectsIsLostOnlyWhenItsLeaseIsOver() {
         for (int seed = 20; seed < 40; seed++) {
@@ -161,7 +161,7 @@ final class LivenessTest {
         watched.cluster.timers().advance(Duration.ofMillis(50));
         assertEquals(List.of("first"), watched.at(leader).received());
 
-        // Declared lost behind its back, as by a leader that cannot hear it: it does not know yet, and sends.
+        // Declare the node lost without its knowledge, like a leader that cannot hear it. The node keeps sending.
         watched.cluster.await(watched.at(leader)
                 .node()
                 .nodes()
@@ -219,7 +219,7 @@ final class LivenessTest {
         assertTrue(millis >= 500 && millis <= 1000, "bounded, was " + millis);
     }
 
-    /** Two nodes must not have one Jid: who is cut off may go on with it until his lease is over. */
+    /** Two nodes must never serve one JID, although a partitioned node may use it until its lease expires. */
     @Test
     void whoHadAJidServesNoMoreWhenItIsBoundAgain() {
         for (int seed = 50; seed < 70; seed++) {
@@ -241,9 +241,7 @@ final class LivenessTest {
         }
     }
 
-    /**
-     * Whatever happens to the network: nobody serves an epoch that the cluster has ended, as long as its process runs.
-     */
+    /** Under any network faults, no running process serves in an epoch that the cluster has ended. */
     @Test
     void nobodyServesWhoWasDeclaredLost() {
         int seeds = Integer.getInteger("trestle.liveness.seeds", 60);

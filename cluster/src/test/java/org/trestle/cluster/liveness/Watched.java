@@ -15,7 +15,7 @@ import org.trestle.cluster.bus.TransportBus;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
 
-/** A simulated cluster in which every process watches the others and has its end of the bus. */
+/** A simulated cluster in which every process runs failure detection and the bus. */
 final class Watched {
     static final Lease LEASE = new Lease(Duration.ofSeconds(2), Duration.ofMillis(500), Duration.ofMillis(250));
 
@@ -30,7 +30,7 @@ final class Watched {
         cluster.nodes().forEach(this::watch);
     }
 
-    /** The present process of the node with this number. */
+    /** Returns the current process of the node with this number. */
     Process at(int number) {
         Process process = processes.get(TestCluster.id(number));
         if (process == null) {

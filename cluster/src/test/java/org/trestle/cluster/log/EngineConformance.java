@@ -20,12 +20,12 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.Nodes.Node;
 
-/** What every engine of the replicated log must do. */
+/** The conformance tests that every engine of the replicated log must pass. */
 public abstract class EngineConformance {
     @TempDir
     protected Path directory = Path.of("unset");
 
-    /** The engine, as tests want it: small files. */
+    /** Returns the engine, configured with small files. */
     protected abstract LogEngine engine();
 
     /** Replaces the old part of {@code log} by a snapshot; completes when the old part is gone. */
@@ -185,7 +185,7 @@ public abstract class EngineConformance {
                 nodes.expect(age < 250_000_000L, "heard less than " + age / 1_000_000 + " ms ago");
             }
             AtomicLong worst = new AtomicLong();
-            for (int i = 0; i < 3; i++) { // whoever leads, and whoever leads no longer, goes on knowing it
+            for (int i = 0; i < 3; i++) { // both the new and the former leader keep reporting quorum contact
                 nodes.handOver(
                         nodes.leader(),
                         () -> nodes.all.forEach(node -> worst.accumulateAndGet(
@@ -220,7 +220,7 @@ public abstract class EngineConformance {
             away.restart();
             Nodes.submit(away, "again-", 1);
             assertEquals(42, nodes.agree());
-            for (int i = 0; i < 4; i++) { // it hears the others but not the leader, and asks them for an election
+            for (int i = 0; i < 4; i++) { // it hears the other follower but not the leader, so it starts a pre-vote
                 nodes.hub.silence(leader.id, away.id);
                 nodes.pause(Duration.ofMillis(700));
                 nodes.hub.heal();

@@ -31,8 +31,8 @@ import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * A network of nodes in one process, in real time, with faults: pairs that do not hear each other, nodes that are frozen
- * (what they send and receive waits), and nodes that are gone (connections refused).
+ * An in-process network that runs in real time. It can inject faults: partitions between pairs of nodes, frozen nodes
+ * whose messages are delayed, and dead nodes that refuse connections.
  */
 public final class Hub implements AutoCloseable {
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
@@ -42,7 +42,7 @@ public final class Hub implements AutoCloseable {
     });
 
     {
-        executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // after the end of a test
+        executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // the test has already ended
     }
 
     private final SystemTimers timers = new SystemTimers(executor);
@@ -53,7 +53,7 @@ public final class Hub implements AutoCloseable {
     private final Set<String> untold = ConcurrentHashMap.newKeySet();
     private volatile Predicate<byte[]> unanswered = request -> false;
 
-    /** The answers to these requests are lost on their way back, until another rule is given. */
+    /** Drops the responses to the matching requests, until another rule is set. */
     public void loseAnswersTo(Predicate<byte[]> requests) {
         unanswered = requests;
     }
@@ -66,14 +66,14 @@ public final class Hub implements AutoCloseable {
         return executor;
     }
 
-    /** A new end of the network for {@code self}; an older one of the same node is gone. */
+    /** Creates an endpoint for {@code self}, which replaces the node's previous one. */
     public Port connect(NodeId self) {
         Port port = new Port(self);
         ports.put(self, port);
         return port;
     }
 
-    /** The node's process has died: its connections are refused from now on, and everybody notices. */
+    /** Simulates the death of the node's process. Connections to it are refused, and all other nodes are notified. */
     public void kill(NodeId node) {
         Port dead = ports.remove(node);
         if (dead != null) {
@@ -83,18 +83,18 @@ public final class Hub implements AutoCloseable {
         executor.execute(() -> ports.values().forEach(port -> port.refused.forEach(listener -> listener.accept(node))));
     }
 
-    /** Nothing passes between {@code a} and {@code b}; requests time out. */
+    /** Drops all messages between {@code a} and {@code b}, so requests time out. */
     public void cut(NodeId a, NodeId b) {
         cut.add(List.of(a, b));
         cut.add(List.of(b, a));
     }
 
-    /** Nobody hears what is told without an answer about {@code subject}, as from or to a node that does not know it. */
+    /** Drops one-way messages with this {@code subject}, as for a release that does not know it. */
     public void untold(String subject) {
         untold.add(subject);
     }
 
-    /** What {@code from} says to {@code to} is lost; the other direction works. */
+    /** Drops messages from {@code from} to {@code to}. The other direction still works. */
     public void silence(NodeId from, NodeId to) {
         cut.add(List.of(from, to));
     }
@@ -107,7 +107,7 @@ public final class Hub implements AutoCloseable {
         cut.clear();
     }
 
-    /** What {@code node} sends and receives waits until {@link #thaw}. Its own timers go on. */
+    /** Delays all messages from and to {@code node} until {@link #thaw}. Its timers keep running. */
     public void freeze(NodeId node) {
         frozen.put(node, new ArrayDeque<>());
     }
@@ -141,7 +141,7 @@ public final class Hub implements AutoCloseable {
         });
     }
 
-    /** One node's end. */
+    /** One node's endpoint. */
     public final class Port implements PeerTransport {
         private final NodeId self;
         private final Map<String, BiFunction<NodeId, byte[], CompletionStage<byte[]>>> handlers =

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.trestle.cluster.log.Nodes.Node;
 
-/** Writers that commit numbered words one after the other, and remember which were acknowledged. */
+/** Writers that commit numbered commands sequentially and record which were acknowledged. */
 final class Load {
     private final Nodes nodes;
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -58,7 +58,7 @@ final class Load {
         return acknowledged.size();
     }
 
-    /** Every acknowledged word is there, and no word is there twice. */
+    /** Checks that every acknowledged command was applied and that none was applied twice. */
     void check() {
         List<String> words = nodes.running().get(0).tally().words();
         Set<String> distinct = new HashSet<>(words);

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Where tests say what they measured. */
+/** Reports the measurements of tests. */
 final class Measured {
     private Measured() {}
 

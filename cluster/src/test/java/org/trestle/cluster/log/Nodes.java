@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Assumptions;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogEngine.Start;
 
-/** A cluster of logs on one {@link Hub}, for tests: starts, kills and replaces nodes, and waits for what they say. */
+/** A test cluster of logs on one {@link Hub}. It starts, kills and replaces nodes, and waits for their status. */
 public final class Nodes implements AutoCloseable {
-    /** As on a LAN, but a command waits for its quorum however slow the machine is. */
+    /** The LAN tuning, except that commands do not time out on a slow machine. */
     public static final LogTuning TUNING = new LogTuning(
             LogTuning.LAN.election(),
             LogTuning.LAN.heartbeat(),
@@ -34,7 +34,7 @@ public final class Nodes implements AutoCloseable {
             Duration.ofSeconds(60),
             LogTuning.LAN.pending());
 
-    /** More than anything takes on a machine that is slow or stands still for a while. */
+    /** A timeout that is long enough even for a slow or briefly paused machine. */
     public static final Duration SOON = Duration.ofSeconds(90);
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -84,7 +84,7 @@ public final class Nodes implements AutoCloseable {
             return this;
         }
 
-        /** Loses everything that is not on disk, and stops answering at once. */
+        /** Discards everything that is not on disk and stops responding immediately. */
         public void kill() {
             hub.kill(id);
             ReplicatedLog dying = log();
@@ -179,7 +179,7 @@ public final class Nodes implements AutoCloseable {
         return all.stream().filter(Node::alive).toList();
     }
 
-    /** The node that leads, as soon as there is one among {@code nodes}. */
+    /** Waits for a leader among {@code nodes} and returns it. */
     public Node leader(List<Node> nodes) {
         await(
                 "a leader",
@@ -220,7 +220,7 @@ public final class Nodes implements AutoCloseable {
         await(count + " voters at " + node.id, SOON, () -> voters(node) == count);
     }
 
-    /** Hands leadership over; whether the cluster has elected since, whomever. */
+    /** Transfers leadership and waits until any node has been elected in a later term. */
     public void handOver(Node leader, Runnable meanwhile) {
         long term = leader.log().status().term();
         get(leader.log().handOver());
@@ -237,7 +237,7 @@ public final class Nodes implements AutoCloseable {
                 .anyMatch(known -> known.id().equals(member));
     }
 
-    /** What is said when {@code id} tries to open {@code directory}. */
+    /** Returns the error message with which {@code id} fails to open {@code directory}. */
     public String refused(NodeId id, Path directory, Start start) {
         try {
             engine.get()
@@ -299,7 +299,7 @@ public final class Nodes implements AutoCloseable {
         }
     }
 
-    /** Asks {@code condition} on the hub's thread every few milliseconds until it holds. */
+    /** Polls {@code condition} on the hub's thread every few milliseconds until it holds. */
     public void await(String what, Duration bound, BooleanSupplier condition) {
         CompletableFuture<Void> met = new CompletableFuture<>();
         poll(condition, met);

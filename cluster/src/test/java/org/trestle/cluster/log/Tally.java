@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Remembers every command in order, as a running checksum and, as far as {@code kept} allows, word by word. Answers each
- * command with its place.
+ * A state machine that records all commands in a running checksum, and the last {@code kept} of them verbatim. It
+ * answers each command with its index.
  */
 public final class Tally implements StateMachine {
     private final Object lock = new Object();

@@ -1,4 +1,4 @@
-/** What every engine of the replicated log must do, and the network and the machine that the tests use. */
+/** The conformance tests for log engines, with the network and the state machine that they use. */
 @NullMarked
 package org.trestle.cluster.log;
 

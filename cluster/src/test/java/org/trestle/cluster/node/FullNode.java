@@ -12,15 +12,15 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 
 /**
- * A node in a process of its own with little memory. Arguments: data directory, number of the node, then {@code fill}, which
- * makes the replicated state as big as it may be, or {@code serve}, which lets another one join, or {@code join} with the
- * tokens of node 1. Prints the digest of the state, and ends when its input does.
+ * Runs a node in its own process with a small heap. The arguments are the data directory, the node number, and one of:
+ * {@code fill}, which grows the replicated state to its limit; {@code serve}, which lets another node join; or
+ * {@code join}, followed by tokens from node 1. Prints the digest of the state and exits at the end of its input.
  */
 final class FullNode {
-    /** Ten times as many as a big company has on its conferencing servers. */
+    /** Ten times as many as a large company has on its conferencing servers. */
     static final int ACCOUNTS = 100_000;
 
-    /** To join, on a machine that may be too busy for a handshake. */
+    /** The number of join attempts, because the machine may be too busy for a handshake. */
     static final int ATTEMPTS = 3;
 
     private static final int ACCOUNT_BYTES = 300;
@@ -34,7 +34,7 @@ final class FullNode {
             Runtime.getRuntime().halt(0);
         } catch (Exception | AssertionError failure) {
             failure.printStackTrace();
-            Runtime.getRuntime().halt(1); // the node's threads would go on
+            Runtime.getRuntime().halt(1); // the node's threads would keep the JVM alive
         }
     }
 
@@ -59,12 +59,12 @@ final class FullNode {
         Grounds.await(node.tables().barrier());
         System.out.println("rows " + content(node.tables()));
         while (System.in.read() >= 0) {
-            // until the test has seen enough
+            // until the test closes the input
         }
         Grounds.await(node.close());
     }
 
-    /** Again when a busy machine has missed the time for a handshake. */
+    /** Retries if a handshake times out on a busy machine. */
     private static void join(ClusterNode node, List<String> tokens) {
         Exception failure = null;
         for (String token : tokens) {
@@ -77,7 +77,7 @@ final class FullNode {
         throw new AssertionError("it cannot join", failure);
     }
 
-    /** What users and operators have put there, as one number. */
+    /** Returns a checksum of the data that users and operators have stored. */
     private static long content(Tables tables) {
         long content = 0;
         for (String table : new String[] {"users", "of-account.offline", "settings"}) {
@@ -104,7 +104,7 @@ final class FullNode {
         }
         require(kept > 50, "only " + kept + " messages were kept");
         require(node.status().state() != null && node.status().state().alarm(), "no alarm: " + node.status());
-        // What an operator needs, and what makes room, always goes.
+        // Operator writes and deletions must always succeed.
         Grounds.await(tables.commit(
                 Change.of().put("settings", "secret", new byte[1_000]).build()));
         Grounds.await(tables.commit(Change.of()
@@ -131,7 +131,7 @@ final class FullNode {
         }
     }
 
-    /** Whether the state is in a snapshot, and the log in front of it is gone. */
+    /** Returns whether a snapshot exists and the log before it has been deleted. */
     private static boolean snapshot(Path data) {
         try (Stream<Path> files = Files.walk(data)) {
             var names = files.map(file -> String.valueOf(file.getFileName())).toList();

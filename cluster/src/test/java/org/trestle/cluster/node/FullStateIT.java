@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.sim.ClassPath;
 
-/** As much state as is admitted: every node can keep it, load it, and hand it to one that joins, in little memory. */
+/** With a small heap, every node can hold a state of the maximum size, load it, and transfer it to a joining node. */
 final class FullStateIT {
     @TempDir
     Path data;
@@ -28,7 +28,7 @@ final class FullStateIT {
         running.forEach(Process::destroyForcibly);
     }
 
-    /** A process, and what it prints. */
+    /** A child process and its output. */
     private record Child(Process process, BufferedReader out, Path errors) {
         String line(String word) throws Exception {
             for (String line = out.readLine(); line != null; line = out.readLine()) {

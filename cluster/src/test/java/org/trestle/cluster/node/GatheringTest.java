@@ -18,7 +18,7 @@ import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** New nodes that know of each other, and of one certificate that all of them have, become one cluster, and never two. */
+/** New nodes that share a node list and a certificate form one cluster, never two. */
 final class GatheringTest {
     private static final List<NodeAddress> ALL =
             Stream.of(1, 2, 3).map(Grounds::address).toList();
@@ -35,7 +35,7 @@ final class GatheringTest {
         grounds.close();
     }
 
-    /** Opens a node in a folder, as a new one when there is none. */
+    /** Opens the node in a folder, and creates it if necessary. */
     private ClusterNode open(String folder, int number) throws Exception {
         ClusterNode node = grounds.open(grounds.settings(data.resolve(folder), number));
         node.services(() -> new TlsCredential(shared.key(), List.of(shared.certificate())));

@@ -29,15 +29,15 @@ import org.trestle.cluster.raft.AtomixEngine;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
 
-/** Opens whole nodes on loopback, each with an address of its own in 127.0.0.0/8. */
+/** Starts complete nodes on loopback, each with its own address in 127.0.0.0/8. */
 final class Grounds implements AutoCloseable {
     static final int PORT = 15290;
 
-    /** One network a process, so that two builds on one machine do not meet. */
+    /** Each process uses its own subnet, so that two builds on one machine do not collide. */
     static final String NETWORK = System.getProperty(
             "trestle.test.network", network(ProcessHandle.current().pid()));
 
-    /** As on a LAN, except that a machine that stands still for some seconds fences nobody and loses no command. */
+    /** The LAN tuning, except that a pause of a few seconds neither fences a node nor fails a command. */
     private static final LogTuning TUNING = new LogTuning(
             LogTuning.LAN.election(),
             LogTuning.LAN.heartbeat(),
@@ -122,7 +122,7 @@ final class Grounds implements AutoCloseable {
         return row == null ? "(none)" : new String(row.value(), StandardCharsets.UTF_8);
     }
 
-    /** What the stage failed with; null when it did not. */
+    /** Returns the stage's failure, or null if it succeeded. */
     static Exception failure(CompletionStage<Void> stage) {
         try {
             await(stage);
@@ -132,17 +132,17 @@ final class Grounds implements AutoCloseable {
         }
     }
 
-    /** Whether a node hears another. */
+    /** Returns whether a node sees another as up. */
     boolean up(ClusterNode node, NodeId other) {
         return node.status().peers().stream().anyMatch(peer -> peer.id().equals(other) && peer.up());
     }
 
-    /** Waits until a node serves, and hears another or no longer hears it. */
+    /** Waits until a node serves and sees another as up or down. */
     void sees(ClusterNode node, NodeId other, boolean up) throws Exception {
         until(() -> node.serving() && up(node, other) == up ? "" : node.status().toString());
     }
 
-    /** Waits until all of these serve, and each of them says that exactly these are the peers, voting and up. */
+    /** Waits until all these nodes serve and each lists exactly them as peers that vote and are up. */
     void agree(ClusterNode... nodes) throws Exception {
         Set<NodeId> ids = new HashSet<>();
         Set<NodeAddress> addresses = new HashSet<>();
@@ -166,7 +166,7 @@ final class Grounds implements AutoCloseable {
         });
     }
 
-    /** Waits until the check finds nothing to say. */
+    /** Waits until the check returns an empty string. */
     void until(Supplier<String> check) throws Exception {
         CompletableFuture<Void> done = new CompletableFuture<>();
         String[] last = {""};
@@ -187,7 +187,7 @@ final class Grounds implements AutoCloseable {
         }
     }
 
-    /** What the stage completes with, or what it failed with. */
+    /** Returns the stage's result, or throws its failure. */
     static <T> T await(CompletionStage<T> stage) throws Exception {
         try {
             return stage.toCompletableFuture().get(SOON_SECONDS, TimeUnit.SECONDS);

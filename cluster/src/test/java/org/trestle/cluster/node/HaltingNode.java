@@ -12,12 +12,12 @@ import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.sim.ClassPath;
 
 /**
- * A node in a process of its own, which is halted, as kill -9 would, before the n-th step of a command. Arguments: data
- * directory, number of the node, the step, then {@code leave}, or {@code join} with the number of a member and a token, or
- * {@code remove} with the id of a dead member.
+ * Runs a node in its own process and halts it, like kill -9, before the n-th step of a command. The arguments are the
+ * data directory, the node number, the step, and one of: {@code leave}; {@code join} with a member's number and a
+ * token; or {@code remove} with the ID of a dead member.
  */
 final class HaltingNode {
-    /** How a halted process ends. */
+    /** The exit code of a halted process. */
     static final int HALTED = 137;
 
     private HaltingNode() {}
@@ -50,7 +50,7 @@ final class HaltingNode {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Runs it to its end; true when it was halted, false when it came through. */
+    /** Runs the process to its end. Returns true if it was halted, and false if it completed the command. */
     static boolean halts(String... args) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -20,7 +20,7 @@ import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.TlsCredential;
 
-/** What an invitation opens, and what it does not; a refused node goes on as it was. */
+/** Tests which joins an invitation permits. A refused node continues unchanged. */
 final class InvitationTest {
     @TempDir
     Path data;

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * A process that is killed at single steps of joining, leaving, and removing another node, with nothing closed in good order.
- * Joining and leaving have many, of which every third is tried; {@code -Dtrestle.stride=1} tries each.
+ * Kills a process without cleanup at individual steps of joining, leaving, and removing another node. Joining and
+ * leaving have many steps, so only every third is tested; {@code -Dtrestle.stride=1} tests all.
  */
 final class KillIT {
     private static final int STRIDE = Integer.getInteger("trestle.stride", 3);

@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.sim.SimTimers;
 
-/** What a node tells of its leaders. */
+/** Tests how a node reports leader changes. */
 final class LeaderWatchTest {
     private static final NodeId ONE = new NodeId("1f00000000000001");
     private static final NodeId TWO = new NodeId("2f00000000000002");
@@ -35,7 +35,7 @@ final class LeaderWatchTest {
         see(TWO, 1, 0);
         see(TWO, 1, 0);
         see(null, 1, 0);
-        see(TWO, 1, 0); // it was there all the time
+        see(TWO, 1, 0); // the same leader has led all along
         see(null, 2, 0);
         timers.advance(Duration.ofMillis(57));
         see(ONE, 3, 0);

@@ -15,8 +15,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.membership.CrashPoint;
 
 /**
- * A node ends at each single step of removing another, starts again, and the operator repeats the command: afterwards the
- * peers are exactly the living identities, everywhere, and the removed one learns what became of it.
+ * A node stops at each step of removing another and restarts, and the operator repeats the command. Afterwards every
+ * node lists exactly the living members, and the removed node learns of its removal.
  */
 final class RemovingTest {
     @TempDir
@@ -36,7 +36,7 @@ final class RemovingTest {
         grounds.close();
     }
 
-    /** Ends the procedure before its n-th step, once. */
+    /** Aborts the procedure once, before its n-th step. */
     private static final class Ending implements CrashPoint {
         private int left;
         private final List<String> passed = new ArrayList<>();

@@ -16,7 +16,7 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** Nodes that lose their disk, move, or come back after they were removed: nobody is ever listed twice. */
+/** No node is ever listed twice after it loses its disk, moves, or returns after its removal. */
 final class ReplacingTest {
     @TempDir
     Path data;
@@ -70,7 +70,7 @@ final class ReplacingTest {
         ClusterNode impostor = grounds.open(false3);
         NodeId before = impostor.self();
         Exception refusal;
-        do { // who is told that there is no leader just then asks again
+        do { // retry while the cluster has no leader
             refusal = Grounds.failure(impostor.join(Grounds.address(1), token, false, words -> {}));
             assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
         } while (refusal.getMessage().contains("currently has no leader"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.membership.CrashPoint;
 
-/** A newcomer that was admitted, and then finds nobody who gives it a vote. */
+/** Tests a joining node that was admitted but then finds no member to promote it to voter. */
 final class StrandedIT {
     @TempDir
     Path data;

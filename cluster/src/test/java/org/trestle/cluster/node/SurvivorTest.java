@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that is without its cluster keeps all that is on its disk when it leaves, also when it has just started. */
+/** A node that has lost its cluster keeps everything on its disk when it leaves, even right after a restart. */
 final class SurvivorTest {
     @TempDir
     Path data;

@@ -17,7 +17,7 @@ import org.trestle.cluster.log.Nodes;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.Tally;
 
-/** The Atomix engine keeps the rules of every engine. */
+/** Runs the conformance tests against the Atomix engine. */
 final class AtomixEngineTest extends EngineConformance {
 
     @Override

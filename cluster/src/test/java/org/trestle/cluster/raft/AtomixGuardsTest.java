@@ -36,7 +36,7 @@ import org.trestle.cluster.log.Nodes.Node;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.log.Tally;
 
-/** What the engine adds to Atomix, seen from outside. */
+/** Black-box tests of the safety guards that the engine adds to Atomix. */
 final class AtomixGuardsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -113,7 +113,7 @@ final class AtomixGuardsTest {
             Node leader = nodes.leader();
             Node cut = nodes.follower();
             Nodes.submit(cut, "before-", 3);
-            nodes.hub.silence(leader.id, cut.id); // it still sends, and hears no answer
+            nodes.hub.silence(leader.id, cut.id); // it can still send, but receives no responses
             CompletableFuture<byte[]> unanswered =
                     cut.log().submit(Nodes.bytes("once")).toCompletableFuture();
             nodes.await(
@@ -171,7 +171,7 @@ final class AtomixGuardsTest {
         }
     }
 
-    /** The leader will declare it lost: it must not serve on because it hears the leader. */
+    /** The leader will declare the follower lost, so it must not keep serving just because it hears the leader. */
     @Test
     void whoIsNotHeardByTheLeaderIsNotInTouchWithAQuorum() {
         try (Nodes nodes = nodes(10).form(3)) {
@@ -187,7 +187,7 @@ final class AtomixGuardsTest {
         }
     }
 
-    /** Counts the requests of a leader that has nothing to say, over three seconds. */
+    /** Counts the append requests of an idle leader over three seconds. */
     private static int heartbeats(Nodes nodes) {
         Node leader = nodes.leader();
         long term = leader.log().status().term();
@@ -223,7 +223,10 @@ final class AtomixGuardsTest {
         }
     }
 
-    /** The next leader vouches for those it has heard, since it has heard them: not for everybody since it was elected. */
+    /**
+     * A new leader confirms quorum contact for a member only from when it last heard that member, not from its
+     * election.
+     */
     @Test
     void aLeaderThatIsNotHeardIsNotInTouchWithAQuorumThroughTheNextOne() {
         try (Nodes nodes = nodes(10).form(3)) {
@@ -284,7 +287,7 @@ final class AtomixGuardsTest {
         }
     }
 
-    /** What Atomix does itself when the timer fires while a node is still applying what it missed. */
+    /** Drops the timer as Atomix does when it fires while the node is still catching up. */
     private static void dropElectionTimer(AtomixLog log) {
         CompletableFuture<Void> dropped = new CompletableFuture<>();
         RaftContext raft = log.context();
@@ -292,7 +295,7 @@ final class AtomixGuardsTest {
             try {
                 Field timer = FollowerRole.class.getDeclaredField("heartbeatTimer");
                 timer.setAccessible(true);
-                // Unless it has fired already: then an election is under way, and there is no timer.
+                // If it has already fired, an election is in progress and there is no timer.
                 if (raft.getRaftRole() instanceof FollowerRole role && timer.get(role) instanceof Scheduled running) {
                     running.cancel();
                     timer.set(role, null);

@@ -9,7 +9,10 @@ import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.raft.EngineCluster.Node;
 
-/** Real engines whose threads wait up to a second for a processor, each time. To be loaded by {@link SimulatedTime}. */
+/**
+ * Simulates real engines whose threads wait up to a second for a processor at each wake-up. Must be loaded by
+ * {@link SimulatedTime}.
+ */
 public final class BusyMachine {
     private static final Duration WAIT = Duration.ofSeconds(1);
     private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -26,7 +29,7 @@ public final class BusyMachine {
         cluster.nodes.keySet().forEach(number -> cluster.start(number, Start.RESUME));
     }
 
-    /** The node that leads, once another one than {@code old} does. */
+    /** Waits until a node other than {@code old} leads, and returns it. */
     private Node leader(@Nullable Node old) {
         List<Node> leading = new ArrayList<>();
         boolean led = cluster.timers.advanceUntil(
@@ -64,7 +67,10 @@ public final class BusyMachine {
         }
     }
 
-    /** A leader is killed, or cut off, a minute after the machine was busy. Returns after how many milliseconds there is another. */
+    /**
+     * Kills or partitions the leader a minute after the machine was busy. Returns the milliseconds until there is a new
+     * leader.
+     */
     public static long replaced(long seed, Path directory, boolean killed) {
         BusyMachine machine = new BusyMachine(seed, directory);
         EngineCluster cluster = machine.cluster;
@@ -108,7 +114,9 @@ public final class BusyMachine {
         }
     }
 
-    /** The leader's line fills up. Returns the longest time for which one of the others knew of no quorum, in milliseconds. */
+    /**
+     * Saturates the leader's link. Returns the longest time, in milliseconds, that a follower had no quorum contact.
+     */
     public static long outOfTouch(long seed, Path directory) {
         BusyMachine machine = new BusyMachine(seed, directory);
         EngineCluster cluster = machine.cluster;
@@ -131,7 +139,9 @@ public final class BusyMachine {
         }
     }
 
-    /** One leader after the other is cut off, five seconds apart. Returns after how many milliseconds the last one is replaced. */
+    /**
+     * Partitions one leader after another, five seconds apart. Returns the milliseconds until the last one is replaced.
+     */
     public static long replacedAgain(long seed, Path directory) {
         BusyMachine machine = new BusyMachine(seed, directory);
         EngineCluster cluster = machine.cluster;

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Elections on a machine on which every answer takes longer than the election time-out, and after that. */
+/** Tests elections while every response takes longer than the election timeout, and afterwards. */
 final class BusyMachineTest {
     private static final int SEEDS = 3;
 
@@ -48,7 +48,7 @@ final class BusyMachineTest {
         Collections.sort(cut);
         String times = "killed: " + killed + " ms, cut off: " + cut + " ms";
         assertTrue(killed.get(2) < 100 && cut.get(2) < 600, times);
-        // Two may stand at once and share the votes: that costs one more election.
+        // Two candidates may split the vote, which costs one more election.
         assertTrue(killed.get(4) < 1200 && cut.get(4) < 1200, times);
     }
 

@@ -22,7 +22,7 @@ import org.trestle.cluster.log.Nodes;
 import org.trestle.cluster.log.Nodes.Node;
 import org.trestle.cluster.log.Tally;
 
-/** A damaged log is reported with file and position, and only what was never acknowledged is cut off. */
+/** A corrupt log is reported with file and position, and only unacknowledged entries are truncated. */
 final class DiskDamageTest {
     @TempDir
     Path directory = Path.of("unset");
@@ -77,7 +77,7 @@ final class DiskDamageTest {
     void namesInArabicDigitsAreFoundAgain() throws Exception {
         node.kill();
         Files.move(file("raft-1.log"), file("raft-\u0661.log")); // as a node in an Arabic locale wrote it
-        Files.createFile(file("raft-\u06f2.log")); // as one left it that did not start in a Persian locale
+        Files.createFile(file("raft-\u06f2.log")); // as left by a node that failed to start in a Persian locale
         node.restart();
         Nodes.submit(node, "after", 3000);
         assertTrue(Files.exists(file("raft-1.log")));

@@ -21,7 +21,9 @@ import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Real engines on real files, with simulated time and a simulated network. To be loaded by {@link SimulatedTime}. */
+/**
+ * A cluster of real engines on real files, with simulated time and network. Must be loaded by {@link SimulatedTime}.
+ */
 final class EngineCluster {
     private static final int SEGMENT = 128 << 10;
     private static final int ENTRY = 48 << 10;
@@ -66,7 +68,7 @@ final class EngineCluster {
     private final Map<Long, Long> common = Ledger.common();
     private final Map<NodeId, NodeAddress> book = new HashMap<>();
     final Map<Integer, Node> nodes = new LinkedHashMap<>();
-    /** Whether nobody is served, so that heartbeats are rare. */
+    /** Whether the cluster is idle, which slows heartbeats down. */
     boolean atRest;
 
     EngineCluster(Path root, LogTuning tuning, long seed) {
@@ -102,7 +104,7 @@ final class EngineCluster {
         return node;
     }
 
-    /** Three nodes. */
+    /** Forms a cluster of three nodes. */
     void form() {
         start(1, Start.BOOTSTRAP);
         for (int i = 2; i <= 3; i++) {
@@ -115,7 +117,7 @@ final class EngineCluster {
         return root.resolve(node.toString());
     }
 
-    /** The process ends between two of its tasks; what it wrote is there. */
+    /** Ends the process between two of its tasks. Everything that it wrote is preserved. */
     void kill(Node node) {
         network.kill(node.id);
         CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -128,7 +130,7 @@ final class EngineCluster {
         return nodes.values().stream().filter(Node::alive).toList();
     }
 
-    /** Lets time pass until this is done; fails when it takes longer. */
+    /** Advances time until the stage completes. Fails if that exceeds the limit. */
     <T> T await(String what, CompletionStage<T> stage, Duration limit) {
         CompletableFuture<T> future = stage.toCompletableFuture();
         if (!timers.advanceUntil(future::isDone, limit)) {

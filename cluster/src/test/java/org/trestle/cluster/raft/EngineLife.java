@@ -17,18 +17,19 @@ import org.trestle.cluster.sim.SimFaults;
 import org.trestle.cluster.sim.SimNetwork.Fate;
 
 /**
- * One seed's life of a cluster of real engines: again and again something happens while messages are lost, late and doubled,
- * and when that ends, every majority that hears each other must serve soon. To be loaded by {@link SimulatedTime}.
+ * One seeded simulation of a cluster of real engines. It repeatedly injects events while messages are lost, delayed and
+ * duplicated. Whenever the faults end, every connected majority must serve soon. Must be loaded by
+ * {@link SimulatedTime}.
  */
 public final class EngineLife {
-    /** A majority serves within so many election time-outs. */
+    /** A majority must serve within this many election timeouts. */
     private static final int ELECTIONS = 20;
 
     private static final Duration ELECTION = Duration.ofMillis(300);
     private static final Duration SOON = ELECTION.multipliedBy(ELECTIONS);
 
     private final Random random;
-    /** For whether anybody is served. */
+    /** Decides whether the cluster is idle. */
     private final Random rest;
 
     private final EngineCluster cluster;
@@ -53,7 +54,7 @@ public final class EngineLife {
         size = any(2, 3, 3, 3, 5);
     }
 
-    /** Lives it, and returns what went wrong, with what was done; an empty text when all was well. */
+    /** Runs the simulation. Returns the failure and the history of events, or an empty string on success. */
     public static String of(long seed, Path directory) {
         EngineLife life = new EngineLife(seed, directory);
         try {
@@ -119,7 +120,7 @@ public final class EngineLife {
         cluster.timers.advance(Duration.ofMillis(random.nextInt(longest)));
     }
 
-    // ---- what happens
+    // ---- events
 
     private void trouble() {
         rest();
@@ -211,7 +212,7 @@ public final class EngineLife {
         return values.get(random.nextInt(values.size()));
     }
 
-    /** All end; a majority comes back, in any order. */
+    /** Kills all nodes and restarts at least a majority, in random order. */
     private void restartAll() {
         List<Node> order = new ArrayList<>(cluster.nodes.values());
         cluster.alive().forEach(cluster::kill);
@@ -224,7 +225,7 @@ public final class EngineLife {
         }
     }
 
-    /** So much is written while a node is away that it needs a snapshot. */
+    /** Writes so much while a node is down that it needs a snapshot. */
     private void fallBehind(Node away) {
         note("long away: " + away);
         cluster.kill(away);
@@ -290,7 +291,7 @@ public final class EngineLife {
         join();
     }
 
-    // ---- what must hold
+    // ---- invariants
 
     private CompletableFuture<byte[]> submit(Node node) {
         String word = "w" + ++words;
@@ -307,9 +308,10 @@ public final class EngineLife {
     }
 
     /**
-     * While nothing happens, one leader stays, and every node hears of its quorum all the time: within the longest election time-out
-     * of them all. That is longer for a while after a time without calm ({@link Patience}), and a leader waits as long for an answer
-     * that was lost in it. While nobody is served heartbeats are rarer, and it takes up to two election time-outs more.
+     * Checks that an undisturbed cluster keeps its leader, and that every node has quorum contact within the longest
+     * election timeout of any node. That timeout is increased for a while after instability ({@link Patience}), and a
+     * leader waits equally long for a response that was lost then. An idle cluster sends fewer heartbeats, which adds
+     * up to two election timeouts.
      */
     private void beStill() {
         cluster.timers.advance(ELECTION.multipliedBy(cluster.atRest ? 14 : 4));

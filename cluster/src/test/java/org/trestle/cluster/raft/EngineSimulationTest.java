@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many lives of a cluster of real engines, each from a seed. {@code -Dtrestle.seeds=N} tries more of them, {@code
- * -Dtrestle.seed=S} begins at another one.
+ * Runs many seeded simulations of a cluster of real engines. {@code -Dtrestle.seeds=N} sets their number, and
+ * {@code -Dtrestle.seed=S} the first seed.
  */
 final class EngineSimulationTest {
     private static final int SEEDS = Integer.getInteger("trestle.seeds", 30);
@@ -40,7 +40,7 @@ final class EngineSimulationTest {
         assertEquals("", String.join("\n", failures));
     }
 
-    /** In memory where there is such a place: the engine waits for the disk after every entry. */
+    /** Prefers a RAM disk, because the engine flushes after every entry. */
     private static Path directory() throws IOException {
         Path memory = Path.of("/dev/shm");
         return Files.isWritable(memory)

@@ -9,14 +9,14 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.raft.EngineCluster.Node;
 import org.trestle.cluster.sim.SimNetwork.Fate;
 
-/** A node joins while leadership passes on. To be loaded by {@link SimulatedTime}. */
+/** Simulates a node that joins during a leader change. Must be loaded by {@link SimulatedTime}. */
 public final class JoinUnderTwoLeaders {
     private JoinUnderTwoLeaders() {}
 
     /**
-     * The first leader takes the node in but cannot tell it; the second one does.
+     * The first leader adds the node but cannot notify it; the second leader does.
      *
-     * @return how many milliseconds the join took once answers came through again
+     * @return the milliseconds that the join took after responses were delivered again
      */
     public static long millis(long seed, Path directory) {
         SimWorld.begin(seed);

@@ -3,7 +3,7 @@ package org.trestle.cluster.raft;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import java.util.List;
 
-/** The kinds of Raft's messages, for faults that concern one of them. */
+/** Classifies Raft messages, so that a fault can target one kind. */
 final class Kinds {
     static final List<String> ALL = List.of(
             "entries",

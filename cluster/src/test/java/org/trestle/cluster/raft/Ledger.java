@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.log.Tally;
 
-/** One node's machine; all machines of a cluster must apply the same commands in the same order. */
+/** One node's state machine. It checks that all nodes apply the same commands in the same order. */
 final class Ledger implements StateMachine {
-    /** After how many commands which checksum was seen first. */
+    /** The first checksum seen for each number of applied commands. */
     private final Map<Long, Long> common;
 
     private final BooleanSupplier atRest;

@@ -21,7 +21,10 @@ import org.trestle.cluster.log.Nodes;
 import org.trestle.cluster.log.Nodes.Node;
 import org.trestle.cluster.log.Tally;
 
-/** What a loss of power would leave, which no killed process shows: Java's flight recorder tells which files were forced to disk. */
+/**
+ * Uses Java Flight Recorder to check which files were forced to disk. Killing a process cannot show what a power
+ * failure would lose.
+ */
 final class OnDiskTest {
     private static final int COMMANDS = 20;
 

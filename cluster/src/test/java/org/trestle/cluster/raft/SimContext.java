@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.time.Timers;
 
-/** One of Atomix's threads, as tasks of a simulated process: one after the other, and never after it was killed. */
+/** Runs one of Atomix's threads as sequential tasks of a simulated process, which stop when it is killed. */
 public final class SimContext extends AbstractThreadContext {
     private static final Logger LOG = LoggerFactory.getLogger(SimContext.class);
     private static @Nullable SimContext current;
@@ -25,7 +25,7 @@ public final class SimContext extends AbstractThreadContext {
 
     public SimContext(ThreadFactory unused) {}
 
-    /** On a busy machine a thread that has something to do waits for its turn, and then does all that has come meanwhile. */
+    /** On a busy machine a runnable thread waits for a processor, and then runs all tasks that have queued up. */
     @Override
     public void execute(Runnable task) {
         due.add(task);

@@ -2,7 +2,7 @@ package org.trestle.cluster.raft;
 
 import java.util.Random;
 
-/** Chance, for Atomix: the seed decides. */
+/** Replaces Atomix's random generator with a seeded one. */
 public final class SimRandom extends Random {
     private static final long serialVersionUID = 1;
 

@@ -2,7 +2,7 @@ package org.trestle.cluster.raft;
 
 import org.jspecify.annotations.Nullable;
 
-/** What Atomix asks the system for: the time is the simulated one. */
+/** Replaces the system calls that Atomix makes, so that it uses simulated time. */
 public final class SimSystem {
     private SimSystem() {}
 

@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.sim.SimProcess;
 import org.trestle.cluster.sim.SimTimers;
 
-/** What stands in for the system in classes that {@link SimulatedTime} loads: the world that is being simulated now. */
+/** The current simulation's clock and random generator, for the classes that {@link SimulatedTime} loads. */
 final class SimWorld {
     static SimTimers timers = new SimTimers();
     static Random random = new Random(0);
-    /** Whose threads are being made. */
+    /** The process whose threads are being created. */
     static @Nullable SimProcess process;
 
-    /** How often, and for how long at most, a thread that should run has to wait for a processor. */
+    /** The probability and the maximum duration of a runnable thread's wait for a processor. */
     static double stalls;
 
     static Duration longest = Duration.ZERO;

@@ -9,8 +9,9 @@ import java.io.InputStream;
 import java.util.Map;
 
 /**
- * Loads Atomix and our engine once more, on a clock, threads and chance that the test controls: Atomix makes its own threads
- * and asks the system for the time, so these names are replaced in its classes while they are read.
+ * Loads Atomix and the engine a second time, with a clock, threads and randomness that the test controls. Atomix
+ * creates its own threads and reads the system clock, so those class names are replaced in its bytecode while it is
+ * loaded.
  */
 final class SimulatedTime extends ClassLoader {
     private static final String OURS = "org/trestle/cluster/raft/";
@@ -53,7 +54,7 @@ final class SimulatedTime extends ClassLoader {
         }
     }
 
-    /** The class file with other names in its table of constants, where all names are (JVM specification, 4.4). */
+    /** Returns the class file with the names in its constant pool replaced (JVM specification, section 4.4). */
     private static byte[] renamed(byte[] type, Map<String, String> names) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(type));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(type.length + 256);
@@ -74,7 +75,7 @@ final class SimulatedTime extends ClassLoader {
                 out.writeUTF(text);
             } else {
                 out.write(in.readNBytes(length(tag)));
-                i += tag == 5 || tag == 6 ? 1 : 0; // long and double take two places
+                i += tag == 5 || tag == 6 ? 1 : 0; // long and double occupy two slots
             }
         }
         in.transferTo(out);

@@ -1,4 +1,4 @@
-/** The Atomix engine against the rules of every engine, and its own guards. */
+/** Conformance tests of the Atomix engine, and tests of its safety guards. */
 @NullMarked
 package org.trestle.cluster.raft;
 

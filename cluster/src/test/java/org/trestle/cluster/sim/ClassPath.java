@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The class path of the tests that run, for processes that they start. */
+/** The class path of the running tests, for the processes that they start. */
 public final class ClassPath {
 
     private ClassPath() {}
 
-    /** As {@code java -cp} takes it. */
+    /** Returns it in the format of {@code java -cp}. */
     public static String ofTests() throws URISyntaxException {
         if (ClassPath.class.getClassLoader() instanceof URLClassLoader loader) {
             List<String> entries = new ArrayList<>();

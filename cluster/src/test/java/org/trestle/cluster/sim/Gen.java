@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
 
-/** Makes values from a random source: the same source gives the same values. */
+/** Generates values deterministically from a random source. */
 @FunctionalInterface
 public interface Gen<T> {
     T next(Random random);

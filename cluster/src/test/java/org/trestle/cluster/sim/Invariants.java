@@ -14,9 +14,9 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.MemberRecord;
 
-/** What must hold at every moment of a simulation, whatever fails in it. */
+/** The invariants that must hold at every moment of a simulation, under any faults. */
 final class Invariants implements TestCluster.Observer, SimSessions.Watch {
-    /** A digest is taken at every so manieth entry. */
+    /** The number of entries between two digests. */
     private static final int DIGEST_EVERY = 16;
 
     private record Holder(SimSessions owner, String session) {}
@@ -34,7 +34,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
         this.accounts = accounts;
     }
 
-    /** Writes that were answered: key and version. */
+    /** Records an acknowledged write. */
     void acknowledged(String key, long version) {
         acknowledged.put(key, version);
     }
@@ -49,7 +49,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
         }
     }
 
-    /** A node has started: who leads is looked at whenever it changes. */
+    /** Starts checking the node's leadership changes. */
     void watch(TestNode node) {
         node.log().onChange(status -> {
             if (status.leading()) {
@@ -126,7 +126,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
         }
     }
 
-    /** At the end, when all nodes are up and nothing is under way. */
+    /** Checks the final state, when all nodes are up and nothing is in flight. */
     void checkSettled(List<SimSessions> servers) {
         String digest = servers.get(0).node.state().digest();
         Map<String, String> directory = new TreeMap<>();

@@ -29,7 +29,7 @@ public final class LocalLog implements ReplicatedLog {
         this.machine = machine;
     }
 
-    /** From now on every write fails with this message, as without a quorum; null lets them through again. */
+    /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
     public void refuse(@Nullable String message) {
         refusal = message;
     }
@@ -52,7 +52,7 @@ public final class LocalLog implements ReplicatedLog {
         return answer;
     }
 
-    /** What a listener submits while an entry is applied comes after that entry. */
+    /** A command that a listener submits while an entry is being applied is applied after that entry. */
     private void drain() {
         if (!applying) {
             applying = true;

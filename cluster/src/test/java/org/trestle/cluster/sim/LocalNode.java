@@ -46,7 +46,7 @@ public final class LocalNode {
         return nodes;
     }
 
-    /** From now on every write fails with this message, as without a quorum; null lets them through again. */
+    /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
     public void refuse(@Nullable String message) {
         log.refuse(message);
     }

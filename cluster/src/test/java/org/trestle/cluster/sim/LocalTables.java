@@ -23,7 +23,7 @@ public final class LocalTables implements Tables {
         this.node = node;
     }
 
-    /** From now on every write fails with this message, as without a quorum; null lets them through again. */
+    /** Makes every write fail with this message, as without a quorum. Null restores normal operation. */
     public void refuse(@Nullable String message) {
         node.refuse(message);
     }

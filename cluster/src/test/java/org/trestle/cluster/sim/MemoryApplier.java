@@ -14,12 +14,12 @@ import org.trestle.cluster.sim.MemoryDisk.Entry;
 import org.trestle.cluster.sim.MemoryDisk.Kind;
 import org.trestle.cluster.sim.MemoryDisk.Request;
 
-/** Brings committed entries to the machine, each command once, and answers to those who wait here. */
+/** Applies committed entries to the state machine, each command once, and completes the local callers. */
 final class MemoryApplier {
-    /** Answers that are remembered, to know a command that is sent again. */
+    /** The number of results kept for detecting duplicate commands. */
     private static final int REMEMBERED = 5_000;
 
-    /** What a command gave. */
+    /** The result of a command. */
     record Answer(long index, byte[] result) {}
 
     private final MemoryDisk disk;
@@ -42,7 +42,7 @@ final class MemoryApplier {
         return applied;
     }
 
-    /** The members as the log says, committed or not. */
+    /** Returns the newest configuration in the log, committed or not. */
     List<Member> members() {
         look();
         return members;
@@ -88,7 +88,7 @@ final class MemoryApplier {
         return false;
     }
 
-    /** Applies up to {@code commit}; true when there was something to apply. What comes up meanwhile waits. */
+    /** Applies entries up to {@code commit} and returns whether there were any. A reentrant call does nothing. */
     boolean advance(long commit) {
         if (applying || applied >= commit) {
             return false;
@@ -125,7 +125,7 @@ final class MemoryApplier {
         }
     }
 
-    /** Replaces what is applied by a snapshot of it, when it has become long. */
+    /** Replaces the applied entries with a snapshot once there are enough of them. */
     void compact(int after) {
         if (!applying && applied - disk.snapshotIndex >= after) {
             List<Member> then = membersAt(applied);
@@ -154,7 +154,7 @@ final class MemoryApplier {
         return snapshotMembers;
     }
 
-    /** Takes the snapshot that is on the disk. */
+    /** Restores the snapshot from the disk. */
     void restore() {
         if (disk.snapshotIndex > 0) {
             MemoryWire.read(disk.snapshot, this::restore);

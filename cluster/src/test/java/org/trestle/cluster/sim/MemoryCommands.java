@@ -11,7 +11,7 @@ import org.trestle.cluster.sim.MemoryDisk.Kind;
 import org.trestle.cluster.sim.MemoryDisk.Request;
 import org.trestle.cluster.time.Timers;
 
-/** Brings this node's commands to whoever leads, again and again until they are applied here or time is up. */
+/** Sends this node's commands to the leader, and retries until they are applied locally or time out. */
 final class MemoryCommands {
     private static final byte[] NOT_HERE = {0};
     private static final byte[] TAKEN = {1};

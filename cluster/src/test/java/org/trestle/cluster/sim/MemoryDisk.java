@@ -6,15 +6,15 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus.Member;
 
-/** What a node of the engine in memory keeps over a restart. */
+/** The data that a node of the in-memory engine keeps across a restart. */
 final class MemoryDisk {
 
-    /** What an entry is for. */
+    /** The type of an entry. */
     enum Kind {
         /** Begins a term. */
         BEGIN(0),
         COMMAND(1),
-        /** The members from here on. */
+        /** A new member configuration. */
         MEMBERS(2);
 
         final int code;
@@ -28,7 +28,7 @@ final class MemoryDisk {
         }
     }
 
-    /** Names a command, so that it takes effect once however often it is sent. */
+    /** Identifies a command, so that duplicates can be detected. */
     record Request(NodeId origin, long process, long number) {}
 
     record Entry(long index, long term, Kind kind, Request request, byte[] command, List<Member> members) {}
@@ -52,7 +52,7 @@ final class MemoryDisk {
         return termAt(lastIndex());
     }
 
-    /** The term of an entry that is there, or of the snapshot's last one; -1 for any other. */
+    /** Returns the term of a stored entry or of the snapshot's last entry, otherwise -1. */
     long termAt(long index) {
         if (index == snapshotIndex) {
             return snapshotTerm;

@@ -16,11 +16,11 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * A small Raft without disks or threads: terms, elections with a vote before the vote, replication, snapshots, members one
- * at a time. It lives on the transport and the timers that it is given, so what a test does to these happens to it. What a
- * node would have on disk is kept here by directory and outlives its process.
+ * A small Raft implementation without disks or threads. It has terms, elections with pre-vote, replication, snapshots,
+ * and single-member changes. It uses only the given transport and timers, so a test controls it through them.
+ * Persistent state is kept here by directory and outlives the simulated process.
  *
- * <p>Everything about one log must come from one thread, and so must the calls of its transport and timers.
+ * <p>All calls for one log, including those from its transport and timers, must come from one thread.
  */
 public final class MemoryEngine implements LogEngine {
     private final Map<Path, MemoryDisk> disks = new HashMap<>();
@@ -32,12 +32,12 @@ public final class MemoryEngine implements LogEngine {
         random = new Random(seed);
     }
 
-    /** How many entries a node collects before it makes a snapshot of them. */
+    /** Sets the number of entries after which a node takes a snapshot. */
     public void compactAfter(int entries) {
         compactAfter = entries;
     }
 
-    /** The directory's disk is gone, as when the operator drops it. */
+    /** Deletes the persistent state of the directory, as if the operator had wiped it. */
     public void wipe(Path directory) {
         disks.remove(directory);
     }

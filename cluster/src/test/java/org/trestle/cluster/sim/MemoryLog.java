@@ -29,9 +29,9 @@ import org.trestle.cluster.sim.MemoryDisk.Request;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** One node of the engine in memory: see {@link MemoryEngine}. The rules are Raft's (Ongaro and Ousterhout, 2014). */
+/** One node of the in-memory engine; see {@link MemoryEngine}. It follows Raft (Ongaro and Ousterhout, 2014). */
 final class MemoryLog implements ReplicatedLog {
-    /** Entries of one message. */
+    /** Maximum number of entries per message. */
     private static final int BATCH = 256;
 
     private enum Part {
@@ -144,17 +144,17 @@ final class MemoryLog implements ReplicatedLog {
         return disk.lastIndex();
     }
 
-    /** Whether this node votes, as its log says. */
+    /** Returns whether this node is a voter according to its log. */
     boolean votes() {
         return voters().contains(setting.self);
     }
 
-    /** Whether a leader knows all that was committed before its term. */
+    /** Returns whether this leader has committed an entry in its term, and thus knows all earlier commits. */
     boolean committedInTerm() {
         return disk.termAt(commit) == disk.term;
     }
 
-    /** The last entry that the member is known to have. */
+    /** Returns the member's match index. */
     long has(NodeId member) {
         return of(member).match;
     }
@@ -229,7 +229,7 @@ final class MemoryLog implements ReplicatedLog {
         changed();
     }
 
-    /** Whether this node knows of a leader, so that there is no need for another. */
+    /** Returns whether this node knows a live leader and therefore refuses votes. */
     boolean content() {
         long election = setting.tuning.election().toNanos();
         return closed || part == Part.LEADER || nanos() - leaderHeard < election;
@@ -355,7 +355,7 @@ final class MemoryLog implements ReplicatedLog {
 
     private void committed(long index) {
         commit = Math.max(commit, index);
-        // More may be committed by what listeners submit.
+        // Listeners may submit commands that commit further entries.
         while (applier.advance(commit)) {
             applier.compact(setting.compactAfter);
             changed();
@@ -465,7 +465,7 @@ final class MemoryLog implements ReplicatedLog {
         return members.handOver(nanos() + setting.tuning.submit().toNanos());
     }
 
-    // ---- what others see
+    // ---- status
 
     @Override
     public LogStatus status() {

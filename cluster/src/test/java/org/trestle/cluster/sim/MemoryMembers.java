@@ -14,9 +14,12 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogStatus.Member;
 
-/** Changes of the engine's members: one at a time, each in one entry; who joins votes when it has caught up. */
+/**
+ * Membership changes of the in-memory engine: one at a time, each in one entry. A joining node becomes a voter when it
+ * has caught up.
+ */
 final class MemoryMembers {
-    /** How long joining and removing go on trying. */
+    /** How long joining and removing are retried. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private static final byte[] NOT_NOW = {0};
@@ -106,7 +109,7 @@ final class MemoryMembers {
         return done;
     }
 
-    /** Lets a member vote that has caught up. */
+    /** Promotes a member that has caught up to voter. */
     void promote() {
         List<Member> members = new ArrayList<>(applier.members());
         for (Member member : members) {
@@ -118,7 +121,7 @@ final class MemoryMembers {
         }
     }
 
-    /** Answers those whose change is committed by now. */
+    /** Completes the callers whose change is now committed. */
     void committed(long commit) {
         for (Map.Entry<CompletableFuture<byte[]>, Long> waiter :
                 Map.copyOf(committing).entrySet()) {
@@ -129,14 +132,14 @@ final class MemoryMembers {
         }
     }
 
-    /** Another node leads from now on: those who wait have to ask it. */
+    /** Called on losing leadership. The waiting callers must retry with the new leader. */
     void deposed() {
         List<CompletableFuture<byte[]>> waiters = List.copyOf(committing.keySet());
         committing.clear();
         waiters.forEach(waiter -> waiter.complete(NOT_NOW));
     }
 
-    /** Lets the first member that has everything call an election at once. */
+    /** Asks the first up-to-date member to start an election immediately. */
     CompletionStage<Void> handOver(long deadline) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         handOver(done, deadline);

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.NodeId;
 
-/** Elections of the engine in memory. A trial comes first, so that nobody's term moves when there would be no majority. */
+/**
+ * Elections of the in-memory engine. A pre-vote comes first, so that no term increases unless a majority would vote.
+ */
 final class MemoryVotes {
     private final MemoryLog log;
     private final MemoryDisk disk;
@@ -17,7 +19,7 @@ final class MemoryVotes {
         this.disk = disk;
     }
 
-    /** Votes that are still under way count no more. */
+    /** Ignores the votes that are still in flight. */
     void forget() {
         round++;
     }

@@ -15,7 +15,7 @@ import org.trestle.cluster.sim.MemoryDisk.Entry;
 import org.trestle.cluster.sim.MemoryDisk.Kind;
 import org.trestle.cluster.sim.MemoryDisk.Request;
 
-/** Messages of the engine in memory as bytes. Trusts what it reads: tests only. */
+/** Encodes the messages of the in-memory engine. It does not validate input, because only tests use it. */
 final class MemoryWire {
 
     /** Writes into a stream that cannot fail. */

@@ -3,7 +3,7 @@ package org.trestle.cluster.sim;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/** Checks that something holds for many generated values, and names the seed of the one for which it does not. */
+/** Checks a property for many generated values, and reports the seed of a counterexample. */
 public final class Property {
     private Property() {}
 

@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.function.BiFunction;
 import org.trestle.cluster.sim.SimNetwork.Fate;
 
-/** Some kinds of requests, or the answers to them, are lost, late or doubled, each time by chance. */
+/** Randomly drops, delays or duplicates some kinds of requests or their responses. */
 public final class SimFaults implements SimNetwork.Faults {
     private static final String ANY = "any";
 
@@ -18,10 +18,10 @@ public final class SimFaults implements SimNetwork.Faults {
     private final List<Rule> rules = new ArrayList<>();
 
     /**
-     * One to three faults.
+     * Chooses one to three faults.
      *
-     * @param kinds what may be concerned, beside everything
-     * @param kindOf the kind of a request, from its subject and body
+     * @param kinds the message kinds that a fault may target, unless it targets all
+     * @param kindOf determines a request's kind from its subject and body
      */
     public SimFaults(Random random, List<String> kinds, BiFunction<String, byte[], String> kindOf) {
         this.random = random;

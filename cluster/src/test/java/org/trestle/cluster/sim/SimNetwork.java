@@ -14,27 +14,27 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * The network of a simulation: every message takes a random time, in order per pair of nodes and subject. A partition eats
- * what is sent and what is under way; at a killed node nobody listens.
+ * The simulated network. Every message has a random delay, and order is preserved per pair of nodes and subject. A
+ * partition drops both new and in-flight messages. A killed node refuses connections.
  */
 public final class SimNetwork {
-    /** Bytes under way on one link at which it takes no more without queueing. */
+    /** The bytes in flight at which a link is no longer writable. */
     static final int WRITABLE = 64 << 10;
 
     /**
-     * What befalls a message beside its ordinary delay.
+     * The fault applied to a message, in addition to its ordinary delay.
      *
-     * @param copies how often it arrives
-     * @param late how much later; those that were sent after it overtake it
+     * @param copies how many times it arrives
+     * @param late its extra delay; later messages overtake it
      */
     public record Fate(int copies, Duration late) {
         public static final Fate ORDINARY = new Fate(1, Duration.ZERO);
     }
 
-    /** Decides what befalls each request and each answer. */
+    /** Chooses the fault for each request and response. */
     @FunctionalInterface
     public interface Faults {
-        /** @param request the request, also where the message is the answer to it */
+        /** @param request the request, even if the message is its response */
         Fate of(String subject, byte[] request, boolean answer);
     }
 
@@ -65,24 +65,24 @@ public final class SimNetwork {
         longest = to;
     }
 
-    /** All that this node sends and is sent takes so much longer. */
+    /** Adds this delay to all messages from and to the node. */
     public void slow(NodeId node, Duration more) {
         slow.put(node, more);
     }
 
-    /** From now on these faults beside partitions and the dead. */
+    /** Applies these faults from now on, in addition to partitions and dead nodes. */
     public void faults(Faults rules) {
         faults = rules;
     }
 
-    /** The transport of a node that starts at this address, in place of a former process of the same id. */
+    /** Opens the transport of a node that starts at this address. It replaces any earlier process with the same ID. */
     public PeerTransport open(SimProcess process, NodeId self, NodeAddress address) {
         SimPeer peer = new SimPeer(this, process, self, address);
         peers.put(self, peer);
         return peer;
     }
 
-    /** Nobody listens at the node's address any more, and those who can reach it are told so. */
+    /** Kills the node's process and notifies the nodes that can reach it. */
     public void kill(NodeId node) {
         SimPeer dead = peers.get(node);
         if (dead != null) {
@@ -95,7 +95,7 @@ public final class SimNetwork {
         }
     }
 
-    /** Nodes of different groups cannot talk; those that are in no group are a group of their own. */
+    /** Partitions the network into these groups. Nodes that are in no group form one more group. */
     public void partition(List<? extends Collection<NodeId>> groups) {
         heal();
         for (NodeId one : peers.keySet()) {
@@ -108,7 +108,7 @@ public final class SimNetwork {
         }
     }
 
-    /** These two cannot talk to each other. */
+    /** Drops all messages between these two nodes. */
     public void cut(NodeId one, NodeId other) {
         if (!one.equals(other)) {
             cut.add(new Link(one, other));
@@ -116,14 +116,14 @@ public final class SimNetwork {
         }
     }
 
-    /** What the first says does not reach the other any more; the other way is as it was. */
+    /** Drops messages from the first node to the second. The other direction is unchanged. */
     public void silence(NodeId from, NodeId to) {
         if (!from.equals(to)) {
             cut.add(new Link(from, to));
         }
     }
 
-    /** A firewall between these two ends their connections and rejects new ones, as if nobody listened. */
+    /** Simulates a firewall between these two nodes that resets their connections and refuses new ones. */
     public void reject(NodeId one, NodeId other) {
         cut(one, other);
         rejected.add(new Link(one, other));
@@ -140,7 +140,7 @@ public final class SimNetwork {
         return rejected.contains(new Link(from, to));
     }
 
-    /** These two can talk again. */
+    /** Restores the connection between these two nodes. */
     public void mend(NodeId one, NodeId other) {
         rejected.remove(new Link(one, other));
         rejected.remove(new Link(other, one));
@@ -158,7 +158,7 @@ public final class SimNetwork {
         return !cut.contains(new Link(from, to));
     }
 
-    /** Messages that a partition or a dead receiver has eaten. */
+    /** Returns the number of messages dropped by a partition or a dead receiver. */
     public long lost() {
         return lost;
     }
@@ -174,7 +174,7 @@ public final class SimNetwork {
                 (long) (random.nextDouble() * longest.minus(shortest).toNanos()));
     }
 
-    /** Carries a request, or the answer to it, as often and as late as the faults want. */
+    /** Delivers a request or its response, duplicated and delayed according to the faults. */
     void carry(SimPeer from, SimPeer to, String subject, byte[] request, boolean answer, Runnable arrival) {
         Fate fate = faults.of(subject, request, answer);
         for (int copy = 0; copy < fate.copies(); copy++) {

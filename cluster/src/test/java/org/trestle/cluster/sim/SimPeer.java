@@ -25,7 +25,7 @@ import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerException.Kind;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** One process' end of the simulated network. */
+/** One process's endpoint on the simulated network. */
 final class SimPeer implements PeerTransport {
     private final SimNetwork network;
     private final SimProcess process;
@@ -86,7 +86,7 @@ final class SimPeer implements PeerTransport {
     private void answer(SimPeer from, String subject, byte[] body, CompletableFuture<byte[]> answer) {
         var handler = handlers.get(subject);
         if (!book.containsKey(from.self)) {
-            return; // A stranger is not listened to.
+            return; // Nodes outside the address book are ignored.
         }
         heard(from.self);
         if (handler == null) {
@@ -212,7 +212,7 @@ final class SimPeer implements PeerTransport {
         return ended.contains(node);
     }
 
-    /** The system of that node has closed what its process had. */
+    /** Called when that node's kernel has closed the connections of its exited process. */
     void ended(NodeId node) {
         process.execute(() -> ended.add(node));
         refused(node);

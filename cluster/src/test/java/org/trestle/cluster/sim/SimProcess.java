@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 import org.trestle.cluster.time.Timers;
 
 /**
- * One process of a simulated node: its timers and messages wait while it is frozen (as by SIGSTOP; the clock goes on) and
- * never run once it is killed. A node that starts again is another process.
+ * One process of a simulated node. Its timers and messages are deferred while it is frozen (as by SIGSTOP; the clock
+ * keeps running), and never run once it is killed. A restarted node is a new process.
  */
 public final class SimProcess implements Timers, Executor {
     private final SimTimers world;
@@ -73,7 +73,7 @@ public final class SimProcess implements Timers, Executor {
         frozen = !killed;
     }
 
-    /** Goes on, first with what came up meanwhile. */
+    /** Resumes the process, starting with the deferred tasks. */
     public void thaw() {
         frozen = false;
         for (Runnable task = backlog.poll(); task != null; task = backlog.poll()) {

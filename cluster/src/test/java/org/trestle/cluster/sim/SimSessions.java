@@ -11,19 +11,19 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.StateNodes;
 
 /**
- * What a server does on one process of a node, as far as the directory goes: says that it is up, keeps the sessions and
- * connections that it owns, ends them when it is fenced, and never has any again before it has a new epoch.
+ * Models how a server process uses the session directory. It announces that it is up, tracks the sessions and
+ * connections that it owns, ends them when it is fenced, and accepts no new ones until it has a new epoch.
  */
 final class SimSessions {
-    /** A node that has not been in touch with a quorum for so long serves nobody. */
+    /** A node without quorum contact for this long stops serving. */
     static final Duration LEASE = Duration.ofSeconds(2);
 
-    /** A leader that has not heard of a node for so long declares it lost: longer than the lease. */
+    /** The leader declares a node lost after this much silence, which is longer than the lease. */
     private static final Duration LOST = Duration.ofSeconds(3);
 
     private static final Duration LOOK = Duration.ofMillis(100);
 
-    /** Who is told when a session begins and ends here. */
+    /** Is notified when a local session begins or ends. */
     interface Watch {
         void began(SimSessions owner, String jid, String session);
 
@@ -70,8 +70,8 @@ final class SimSessions {
     }
 
     /**
-     * By the clock and not by a timer, so that a process that was frozen knows it at once; and by what {@link #look} has
-     * seen, so that an old message that waited for it meanwhile does not make up for the gap.
+     * Checks the lease by the clock instead of a timer, so that a thawed process notices its expiry immediately. It
+     * uses the contact time that {@link #look} recorded, so that an old, deferred message cannot hide the gap.
      */
     boolean serving() {
         return epoch > 0
@@ -84,7 +84,7 @@ final class SimSessions {
         return node.process().nanos() - touched < LEASE.toNanos();
     }
 
-    /** The sessions, by full Jid. */
+    /** Returns the sessions by full JID. */
     Map<String, String> live() {
         return live;
     }
@@ -93,7 +93,7 @@ final class SimSessions {
         return connections;
     }
 
-    /** Declares nothing more and ends: the cluster is about to be compared. */
+    /** Returns whether the node serves and has no announcement in flight, so that the final states can be compared. */
     boolean quiet() {
         return !asking && serving();
     }
@@ -126,7 +126,7 @@ final class SimSessions {
 
     private void declareLost() {
         long now = node.process().nanos();
-        // A leader need not be up itself: it may have to declare lost whoever holds its address before it can be.
+        // A leader need not be up itself. It may first have to declare lost the node that holds its address.
         if (!node.log().status().leading() || !inTouch()) {
             leadingSince = now;
             return;
@@ -176,7 +176,7 @@ final class SimSessions {
         }
     }
 
-    /** A stream that ended is given back until the cluster has it, or this epoch is over. */
+    /** Retries the unbind of an ended stream until it succeeds or this epoch ends. */
     private void giveBack(String account, String resource, String session) {
         long begun = epoch;
         node.directory().unbind(account, resource, session).whenComplete((done, failure) -> {

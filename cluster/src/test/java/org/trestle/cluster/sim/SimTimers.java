@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The clock of a simulation: time passes only when the test lets it, and everything happens on the test's thread. What is
- * due at the same time runs in the order in which it was scheduled.
+ * The simulated clock. Time passes only when the test advances it, and everything runs on the test's thread. Tasks that
+ * are due at the same time run in scheduling order.
  */
 public final class SimTimers implements Timers {
     private static final Instant BEGINNING = Instant.parse("2026-01-01T00:00:00Z");
@@ -58,7 +58,7 @@ public final class SimTimers implements Timers {
         afterEach = check;
     }
 
-    /** Goes on to the next event and runs it; false when there is none. */
+    /** Advances to the next event and runs it. Returns false if there is none. */
     public boolean step() {
         Task next = tasks.poll();
         if (next == null) {
@@ -68,7 +68,7 @@ public final class SimTimers implements Timers {
         return true;
     }
 
-    /** Lets this much time pass, with all that happens in it. */
+    /** Advances the clock by this much and runs all events that become due. */
     public void advance(Duration time) {
         long end = nanos + time.toNanos();
         for (Task next = tasks.peek(); next != null && next.due <= end; next = tasks.peek()) {
@@ -78,7 +78,7 @@ public final class SimTimers implements Timers {
         nanos = end;
     }
 
-    /** Lets time pass until the condition holds; false when it does not within the limit. */
+    /** Advances the clock until the condition holds. Returns false if it does not hold within the limit. */
     public boolean advanceUntil(BooleanSupplier condition, Duration limit) {
         long end = nanos + limit.toNanos();
         while (!condition.getAsBoolean()) {

@@ -13,7 +13,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogEngine.Start;
 
-/** One seed's life of a cluster: sessions come and go, tables are written, and nodes and links fail all the while. */
+/**
+ * One seeded simulation of a cluster. Sessions come and go and tables are written, while nodes and links keep failing.
+ */
 final class Simulation {
     static final String COMPONENT = "cb1.trestle.test";
     private static final List<String> ACCOUNTS =
@@ -29,7 +31,7 @@ final class Simulation {
     private final int size;
     private final Map<NodeId, SimSessions> servers = new HashMap<>();
 
-    /** By host number, whether something is being done to that node already. */
+    /** The hosts that are currently affected by a fault, by number. */
     private final Map<Integer, Boolean> troubled = new HashMap<>();
 
     private final Map<Integer, NodeId> hosts = new HashMap<>();
@@ -48,7 +50,7 @@ final class Simulation {
         }
     }
 
-    /** What was done to the cluster, for the one who looks into a failure. */
+    /** Returns the history of events, for debugging a failure. */
     List<String> history() {
         return history;
     }
@@ -142,7 +144,7 @@ final class Simulation {
         });
     }
 
-    // ---- trouble
+    // ---- faults
 
     private void trouble() {
         int host = 1 + random.nextInt(size);
@@ -172,11 +174,11 @@ final class Simulation {
                     once(host, () -> replace(host));
                 }
             }
-            default -> {} // A while without new trouble, for what there is to last.
+            default -> {} // No new fault, so that the current ones last for a while.
         }
     }
 
-    /** Some messages are lost, late or doubled for a while. */
+    /** Drops, delays or duplicates some messages for a while. */
     private void disturb(SoonServed soon) {
         SimFaults faults = new SimFaults(random, MESSAGES, (subject, request) -> subject);
         note("faults " + faults);
@@ -251,7 +253,7 @@ final class Simulation {
         });
     }
 
-    /** The machine gets a new disk: another node joins at the same address. */
+    /** Replaces the host's disk, so that a new node joins at the same address. */
     private void replace(int host) {
         NodeId old = id(host);
         NodeId fresh = TestCluster.id(1000 * replacements + host);
@@ -279,7 +281,7 @@ final class Simulation {
                 insist(action, then);
             }
         };
-        // Whoever was asked may be killed, and then never answers.
+        // The node that was asked may be killed and never respond.
         cluster.timers().after(Duration.ofSeconds(10), again);
         action.get().whenComplete((done, failure) -> {
             if (failure != null) {
@@ -291,7 +293,7 @@ final class Simulation {
         });
     }
 
-    // ---- the end
+    // ---- recovery
 
     private void recover() {
         note("recovering");
@@ -311,7 +313,7 @@ final class Simulation {
                             .map(server -> server.node + " " + server.node.log().status())
                             .toList());
         }
-        // Longer than any command may be under way.
+        // Longer than any command can be in flight.
         timers.advance(TestCluster.TUNING.submit().multipliedBy(2));
         cluster.settle();
     }

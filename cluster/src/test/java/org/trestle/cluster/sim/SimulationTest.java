@@ -7,8 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many lives of a cluster, each from a seed. {@code -Dtrestle.seeds=N} tries more of them, {@code -Dtrestle.seed=S} begins
- * at another one.
+ * Runs many seeded simulations of a cluster. {@code -Dtrestle.seeds=N} sets their number, and {@code -Dtrestle.seed=S}
+ * the first seed.
  */
 final class SimulationTest {
     private static final int SEEDS = Integer.getInteger("trestle.seeds", 200);

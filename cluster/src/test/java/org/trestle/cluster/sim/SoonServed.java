@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Watches that a majority that hears each other serves soon, however it came to that. */
+/** Checks that a connected majority soon serves, regardless of the preceding faults. */
 final class SoonServed {
     private static final int ELECTIONS = 20;
     private static final Duration SOON = TestCluster.TUNING.election().multipliedBy(ELECTIONS);
@@ -15,7 +15,7 @@ final class SoonServed {
     private final int size;
     private long since;
 
-    /** @param running the members whose processes go on */
+    /** @param running supplies the members whose processes are running */
     SoonServed(TestCluster cluster, int size, Supplier<List<SimSessions>> running) {
         this.cluster = cluster;
         this.size = size;
@@ -24,7 +24,7 @@ final class SoonServed {
         look();
     }
 
-    /** Messages are lost from now on, or have been until now. */
+    /** Restarts the deadline, because messages are being lost or were until now. */
     void disturbed() {
         since = cluster.timers().nanos();
     }

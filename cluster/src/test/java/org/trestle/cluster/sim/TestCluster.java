@@ -17,18 +17,18 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.state.MemberRecord;
 
 /**
- * A whole cluster on simulated time, in the test's thread: nodes with a log, the replicated state and its facades. The
- * board of applied entries is all-knowing here; who watches the nodes and declares them lost is up to the test.
+ * A whole cluster that runs on simulated time in the test's thread. Each node has a log, the replicated state and its
+ * facades. The apply barrier reads all nodes' applied indexes directly. Failure detection is left to the test.
  */
 public final class TestCluster {
     /** Slower than the default, so that a simulation has fewer events. */
     public static final LogTuning TUNING = new LogTuning(
             Duration.ofMillis(300), Duration.ofMillis(50), Duration.ofMillis(200), Duration.ofSeconds(5), 64L << 20);
 
-    /** How often the board looks around. */
+    /** The polling interval of the apply barrier. */
     private static final Duration BOARD = Duration.ofMillis(20);
 
-    /** Sees what every node's machine does. */
+    /** Observes every node's state machine. */
     public interface Observer {
         default void applied(TestNode node, long index, byte[] command, byte[] result) {}
 
@@ -64,7 +64,7 @@ public final class TestCluster {
         observer = newObserver;
     }
 
-    /** Starts {@code size} nodes, joins them one by one to the first, and says that each is up. */
+    /** Starts {@code size} nodes, joins them to the first one by one, and announces each as up. */
     public TestCluster form(int size) {
         for (int i = 0; i < size; i++) {
             TestNode node = start(id(i + 1), i + 1, i == 0 ? Start.BOOTSTRAP : Start.JOIN);
@@ -81,7 +81,7 @@ public final class TestCluster {
         return new NodeId(String.format("%016x", number));
     }
 
-    /** Starts a process of a node, at 10.0.0.{@code host}, on the log that the node has kept, if it has. */
+    /** Starts a process of a node at 10.0.0.{@code host}, with the node's existing log if it has one. */
     public TestNode start(NodeId id, int host, Start start) {
         NodeAddress address = new NodeAddress("10.0.0." + host, 5290);
         MemberRecord record = new MemberRecord(id, "node" + host, address, new NodeAddress("10.0.0." + host, 5222));
@@ -117,7 +117,7 @@ public final class TestCluster {
         engine.wipe(directory(id));
     }
 
-    /** The present, or last, process of this node. */
+    /** Returns the node's current or most recent process. */
     public TestNode node(NodeId id) {
         TestNode node = nodes.get(id);
         if (node == null) {
@@ -130,12 +130,12 @@ public final class TestCluster {
         return node(id(number));
     }
 
-    /** All nodes, in the order in which they first started, also those that are dead at the moment. */
+    /** Returns all nodes, including dead ones, in the order of their first start. */
     public List<TestNode> nodes() {
         return all;
     }
 
-    /** Nodes whose process goes on. */
+    /** Returns the nodes whose process is running. */
     public List<TestNode> running() {
         return all.stream().filter(node -> node.process().running()).toList();
     }
@@ -167,7 +167,7 @@ public final class TestCluster {
         }
     }
 
-    /** Lets time pass until every running node has applied the same, and no more comes; fails after a minute. */
+    /** Advances time until every running node has applied the leader's commit index. Fails after a minute. */
     public void settle() {
         boolean same = timers.advanceUntil(
                 () -> {
@@ -185,7 +185,9 @@ public final class TestCluster {
         }
     }
 
-    /** What an all-knowing board says: waits for every member that is up, as the asking node sees it. */
+    /**
+     * Waits until every member that the asking node sees as up has applied the index, by reading their state directly.
+     */
     CompletionStage<Void> everywhere(TestNode asking, long index) {
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
         look(asking, index, everywhere);

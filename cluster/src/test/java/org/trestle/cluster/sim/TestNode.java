@@ -15,7 +15,7 @@ import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** One process of a node of {@link TestCluster}; what it knows is gone with it, except for its log. */
+/** One process of a {@link TestCluster} node. Only its log survives it. */
 public final class TestNode {
     private final MemberRecord record;
     private final SimProcess process;
@@ -39,7 +39,7 @@ public final class TestNode {
         log = opened;
     }
 
-    /** The machine that the log drives: the state, watched by the cluster's checks. */
+    /** Returns the state machine for the log, which reports to the cluster's observer. */
     StateMachine machine(TestCluster.Observer observer) {
         return new StateMachine() {
             @Override
@@ -79,7 +79,7 @@ public final class TestNode {
         return record;
     }
 
-    /** Its life: timers and tasks of the node go through it. */
+    /** Returns the simulated process, which runs the node's timers and tasks. */
     public SimProcess process() {
         return process;
     }

@@ -1,6 +1,6 @@
 /**
- * The test kit: whole clusters on simulated time in one thread, and one-node stand-ins for those who only need tables or a
- * directory. For tests of any module; imports the cluster's packages.
+ * The test kit: whole clusters on simulated time in one thread, and single-node stand-ins for tests that need only
+ * tables or a directory. Tests of any module may use it. Imports the cluster's packages.
  */
 @NullMarked
 package org.trestle.cluster.sim;

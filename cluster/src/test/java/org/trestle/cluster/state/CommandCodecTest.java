@@ -163,7 +163,7 @@ final class CommandCodecTest {
             byte[] encoded = CommandCodec.encode(new Command.Detach(key, "c"));
             assertEquals(new Command.Detach(key, "c"), CommandCodec.decode(encoded));
             for (int wrong : new int[] {0xFF, 0xC0, 0x80}) {
-                encoded[3] = (byte) wrong; // behind version, kind and length
+                encoded[3] = (byte) wrong; // after version, kind and length
                 assertRejected(encoded);
             }
         }

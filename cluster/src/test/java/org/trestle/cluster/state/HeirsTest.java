@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
-/** Sessions that wait for their clients when their node is lost, and go on with another one. */
+/** Tests that sessions wait on the standby when their node is lost, and then move to another node. */
 final class HeirsTest {
     private final Machine machine = Machine.withTwoNodes();
     private Journal journal;

@@ -10,7 +10,7 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 
-/** Writes down every event in words. */
+/** Records every event as a line of text. */
 final class Journal implements Directory.Listener, NodeListener {
     private final List<String> lines = new ArrayList<>();
 
@@ -22,7 +22,7 @@ final class Journal implements Directory.Listener, NodeListener {
         return journal;
     }
 
-    /** What was written since the last call. */
+    /** Returns the lines recorded since the last call. */
     List<String> take() {
         List<String> taken = List.copyOf(lines);
         lines.clear();

@@ -12,11 +12,11 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
-/** What is new is used only when the last member has it, and no more when one goes back. */
+/** A new feature level applies only when the last member has it, and ends when one member is downgraded. */
 final class LevelsTest {
     private final Machine machine = Machine.withTwoNodes();
 
-    /** What a release of this level writes. */
+    /** Records the level as a release with that level would. */
     private void says(NodeId member, int level) {
         Change.Builder change = Change.of();
         assertTrue(Levels.say(change, rows(), member, level));

@@ -10,7 +10,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** A machine on the bench: commands go straight in, one entry each. */
+/** A state machine without a log. Commands are applied directly, one per entry. */
 final class Machine {
     static final NodeId A = new NodeId("00000000000000a1");
     static final NodeId B = new NodeId("00000000000000b2");

@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 
-/** Reading from another thread while the log is applied. */
+/** Tests reads from another thread while the log is applied. */
 final class ReadersTest {
     private static final int ENTRIES = 20_000;
 
@@ -25,7 +25,7 @@ final class ReadersTest {
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicReference<@Nullable String> wrong = new AtomicReference<>();
 
-    /** Both rows are always written together, and alice always has her desk. */
+    /** Checks that both rows are always written together, and that alice's "desk" resource is always bound. */
     private void read() {
         while (!done.get()) {
             List<Row> rows = machine.state.tables().table("pair").list();

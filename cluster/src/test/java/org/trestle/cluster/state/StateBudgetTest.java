@@ -17,7 +17,7 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.state.Reply.Status;
 
-/** The state refuses to grow beyond what its members bear, and lets everything go that makes it smaller. */
+/** The state does not grow beyond its members' memory limit, and admits every change that shrinks it. */
 final class StateBudgetTest {
     private static final String MESSAGES = "of-account.offline";
     private static final int BIG = 100_000;

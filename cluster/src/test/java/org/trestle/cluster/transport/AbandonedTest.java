@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
-/** What tells a process that has ended from one that cannot be reached, on real sockets. */
+/** Tests on real sockets how an exited process is distinguished from an unreachable one. */
 final class AbandonedTest {
     private final Mesh mesh = new Mesh();
     private final CompletableFuture<Void> refused = new CompletableFuture<>();
@@ -43,7 +43,7 @@ final class AbandonedTest {
         assertFalse(a.abandoned(B));
     }
 
-    /** A busy machine can be too slow for the first handshake. */
+    /** Retries, because a busy machine can be too slow for the first handshake. */
     private static void reach(NettyTransport from, NodeId to) throws Exception {
         while (!from.request(to, "echo", new byte[0], Duration.ofSeconds(60))
                 .handle((answer, failure) -> failure == null)
@@ -53,7 +53,7 @@ final class AbandonedTest {
         }
     }
 
-    /** What the system does with the connections and the port of a process that is killed: no word of TLS, and no reset. */
+    /** The kernel closes a killed process's connections and port with neither a TLS close_notify nor a reset. */
     @Test
     void aProcessThatEndsLeavesItsConnections() throws Exception {
         NettyTransport a = mesh.open(A);
@@ -64,7 +64,7 @@ final class AbandonedTest {
             toB.end();
             toA.end();
             await(refused);
-            // Each refusal asks anew: the last connection's end may be seen by another event loop a moment later.
+            // Check after each refusal, because another event loop may see the last connection close slightly later.
             for (int dial = 0; dial < 1000 && !a.abandoned(B); dial++) {
                 Mesh.failure(a.request(B, "echo", new byte[0], Duration.ofSeconds(60)));
             }
@@ -102,7 +102,7 @@ final class AbandonedTest {
         }
     }
 
-    /** Between two nodes: carries bytes, until it ends or resets all connections and refuses new ones. */
+    /** A TCP proxy between two nodes. It can close or reset all connections and refuse new ones. */
     private static final class Relay implements AutoCloseable {
         private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         private final List<Socket> sockets = new CopyOnWriteArrayList<>();
@@ -145,7 +145,9 @@ final class AbandonedTest {
             return new NodeAddress("127.0.0.1", server.getLocalPort());
         }
 
-        /** Both sides read the end of the stream; what they still write is taken, for unread bytes would make it a reset. */
+        /**
+         * Both sides read end of stream. Their further output is consumed, because unread bytes would cause a reset.
+         */
         void end() throws IOException {
             ended = true;
             server.close();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 final class ConnectionRefusedTest {
 
-    /** Netty knows the system's numbers once its library is loaded, which a node does before it connects. */
+    /** Netty knows the error numbers only after its native library is loaded, which a node does before it connects. */
     @BeforeAll
     static void loadNettysLibrary() {
         Epoll.ensureAvailability();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which version of the protocol two nodes speak: the bytes of the greeting are what other releases rely on. */
+/** Tests protocol version negotiation. Other releases rely on the exact bytes of the greeting. */
 final class GreetingTest {
     private static final int REQUESTS = 1;
 
@@ -80,7 +80,7 @@ final class GreetingTest {
             assertEquals(Frames.VERSION, version(later));
             assertEquals(-1, later.getInputStream().read());
         }
-        // The first release said its version and no oldest one.
+        // The first release sent its version without an oldest one.
         try (SSLSocket first = greet(1, REQUESTS)) {
             assertEquals(Frames.VERSION, version(first));
             assertEquals(-1, first.getInputStream().read());

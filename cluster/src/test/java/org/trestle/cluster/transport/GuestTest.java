@@ -54,7 +54,7 @@ final class GuestTest {
     private final GuestTrust invited = new GuestTrust.Invited(mesh.ca.fingerprint());
     private NettyTransport a;
 
-    /** What the operator opened. */
+    /** A policy that the test can change. */
     private static final class Policy implements GuestPolicy {
         volatile boolean open;
         volatile @Nullable TlsCredential credential;
@@ -144,7 +144,7 @@ final class GuestTest {
                 try (SSLSocket guest = (SSLSocket) port.accept()) {
                     guest.startHandshake();
                 } catch (IOException refused) {
-                    // by the guest
+                    // closed by the joining node
                 }
             });
             NodeAddress address = new NodeAddress("127.0.0.1", port.getLocalPort());
@@ -195,7 +195,7 @@ final class GuestTest {
         assertEquals("the token has expired", why.getMessage());
     }
 
-    /** The whole way in: a token on one machine, a certificate on the other. */
+    /** Tests the whole join, from a token on one node to a certificate from the other. */
     @Test
     void makesANodeOfWhoProvesAnInvitation() throws Exception {
         policy.open = true;
@@ -238,7 +238,7 @@ final class GuestTest {
                 .array();
     }
 
-    /** A certificate such as XMPP clients are shown, from an authority that the cluster knows nothing of. */
+    /** Returns a certificate like those presented to XMPP clients, from a CA that the cluster does not know. */
     private static TlsCredential xmppCertificate() {
         NodeIdentity some = NodeIdentity.create(B, ClusterCa.create(Instant.now()), Instant.now());
         return new TlsCredential(some.key(), List.of(some.certificate()));

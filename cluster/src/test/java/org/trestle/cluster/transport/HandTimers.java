@@ -9,7 +9,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.trestle.cluster.time.Timers;
 
-/** Time that stands still until a test moves it, and that says for how long it was asked to wait. */
+/** A clock that advances only when a test moves it, and that records the requested delays. */
 final class HandTimers implements Timers {
     private static final Instant BEGIN = Instant.now();
 

@@ -38,7 +38,7 @@ final class MadeCertificates {
         return X500Name.getInstance(ca.certificate().getSubjectX500Principal().getEncoded());
     }
 
-    /** Really signed by {@code ca}, with whatever a test wants in it. */
+    /** Returns a certificate with arbitrary content that {@code ca} has really signed. */
     static TlsCredential signed(ClusterCa ca, String uri, Date from, Date to, KeyPurposeId purpose) throws Exception {
         String pem = new String(ca.encode(), StandardCharsets.US_ASCII);
         String key = pem.substring(0, pem.indexOf("-----END")).replaceAll("-----.*-----|\\s", "");
@@ -58,7 +58,7 @@ final class MadeCertificates {
         return built(builder, "SHA256withECDSA", signer, own);
     }
 
-    /** RSA, self-signed and expired: all that a trust bundle asks is that it is this one. */
+    /** Returns an expired, self-signed RSA certificate. A trust bundle requires only an exact match. */
     static TlsCredential selfSigned(String host) throws Exception {
         KeyPair keys = keys("RSA", 2048);
         X500Name name = new X500Name("CN=" + host);

@@ -37,7 +37,7 @@ final class Mesh implements AutoCloseable {
     private final List<NettyTransport> all = new ArrayList<>();
 
     Mesh() {
-        // The distribution has the native library; here it is used when somebody puts it on the class path.
+        // The distribution includes the native library. Tests use it only if it is on the class path.
         group = new MultiThreadIoEventLoopGroup(
                 2, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
         timers = new SystemTimers(group.next());
@@ -47,7 +47,7 @@ final class Mesh implements AutoCloseable {
         return NodeIdentity.create(node, ca, Instant.now());
     }
 
-    /** A node with its port open, and nobody in its book. */
+    /** Opens a node with an empty address book. */
     NettyTransport open(NodeId node) throws Exception {
         return open(identity(node), timers, TransportLimits.defaults());
     }
@@ -60,7 +60,10 @@ final class Mesh implements AutoCloseable {
         return transport;
     }
 
-    /** Everybody knows everybody, before the first of them dials: who is dialled too early hangs up on a stranger. */
+    /**
+     * Fills all address books before any node connects, because a node closes connections from peers that it does not
+     * know yet.
+     */
     void introduce() {
         Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
         nodes.forEach((node, transport) -> book.put(node, address(transport)));
@@ -98,7 +101,7 @@ final class Mesh implements AutoCloseable {
         return fresh;
     }
 
-    /** By all transports of the mesh. */
+    /** Returns the rejections summed over all transports. */
     double rejected(TransportMeters.Reason reason) {
         return meters.stream()
                 .mapToDouble(each -> each.counter("cluster.transport.rejected", "reason", reason.name())

@@ -87,7 +87,7 @@ final class NettyTransportTest {
             order.add(body[0] << 8 | body[1] & 0xff);
             return CompletableFuture.completedFuture(body);
         });
-        mesh.introduce(); // no waiting: the first ones are asked before there is a connection
+        mesh.introduce(); // no waiting: the first requests are sent before there is a connection
         List<CompletableFuture<byte[]>> answers = new ArrayList<>();
         for (int i = 0; i < 3_000; i++) {
             answers.add(a.request(B, "order", new byte[] {(byte) (i >> 8), (byte) i}, LONG)
@@ -135,7 +135,7 @@ final class NettyTransportTest {
                 Kind.TIMEOUT,
                 failure(a.request(B, "never", new byte[0], Duration.ofMillis(50)))
                         .kind());
-        never.complete(new byte[] {1}); // too late, and no harm
+        never.complete(new byte[] {1}); // the late response is ignored
         assertArrayEquals(new byte[] {2}, await(a.request(B, "echo", new byte[] {2}, LONG)));
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.transport.PeerException.Kind;
 
-/** When dialling is tried again, and when a request is given up: on a clock that only the test moves. */
+/** Tests reconnect delays and request timeouts with a manual clock. */
 final class RedialTest {
     private static final TransportLimits LIMITS = TransportLimits.defaults();
     private final Mesh mesh = new Mesh();
@@ -45,7 +45,7 @@ final class RedialTest {
         return new RequestLink(context, mesh.group.next(), peer, node -> {});
     }
 
-    /** The next delay that is not the limit of a handshake. */
+    /** Returns the next delay that is not a handshake timeout. */
     private Duration nextPause() throws Exception {
         for (; ; ) {
             Duration delay = time.delays.poll(Mesh.SECONDS, TimeUnit.SECONDS);
@@ -77,7 +77,7 @@ final class RedialTest {
         link.context().refusedListeners.add(node -> refused.add(time.nanos()));
         link.loop().execute(link::connect);
         for (int i = 0; i < 5; i++) {
-            // Time stands still: no pause ever ends, and yet each request is refused by a dial of its own.
+            // The clock is stopped, so no backoff ends. Each request must still trigger its own connection attempt.
             assertEquals(
                     Kind.REFUSED,
                     failure(link.ask("s", new byte[0], Duration.ofSeconds(1))).kind());

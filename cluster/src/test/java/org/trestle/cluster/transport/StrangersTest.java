@@ -41,7 +41,7 @@ import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.PeerException.Kind;
 
-/** Nobody but the nodes of this cluster, each as itself, gets a word in. */
+/** Only nodes of this cluster, each with its own identity, can communicate on the cluster port. */
 final class StrangersTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final KeyPurposeId CLIENT = KeyPurposeId.id_kp_clientAuth;
@@ -69,7 +69,7 @@ final class StrangersTest {
         mesh.close();
     }
 
-    /** A TLS client of its own making that believes every server; null shows no certificate. */
+    /** Returns a TLS client that trusts every server. With a null credential it presents no certificate. */
     private SSLSocket client(@Nullable TlsCredential credential) throws Exception {
         SSLContext context = PeerTls.context(credential, ANYBODY);
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", a.port());
@@ -88,7 +88,7 @@ final class StrangersTest {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** Whatever {@code socket} says, it is cut off without a byte of an answer. */
+    /** Asserts that the server closes {@code socket} without sending any response. */
     private static void assertCutOff(Socket socket) throws IOException {
         try (socket) {
             socket.getOutputStream().write(question());
@@ -98,7 +98,7 @@ final class StrangersTest {
         } catch (SocketTimeoutException open) {
             throw new AssertionError("the connection stayed open", open);
         } catch (IOException cut) {
-            // An alert or a reset is just as good as an end.
+            // A TLS alert or a reset counts as closed, too.
         }
     }
 

@@ -19,8 +19,8 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * What a request and a message cost on this machine's loopback, both ends in one process with one event loop each. A
- * program, not a test.
+ * Measures the cost of a request and of a one-way message on loopback. Both ends run in one process with one event loop
+ * each. This is a program, not a test.
  */
 public final class TransportMeasurement {
     private static final Duration LONG = Duration.ofSeconds(30);
@@ -29,7 +29,7 @@ public final class TransportMeasurement {
 
     private TransportMeasurement() {}
 
-    /** Prints one line a figure. */
+    /** Prints one line per measurement. */
     public static void main(String[] args) throws Exception {
         try (Mesh mesh = new Mesh()) {
             EventLoopGroup one = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
