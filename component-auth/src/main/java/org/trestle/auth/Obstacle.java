@@ -1,15 +1,15 @@
 package org.trestle.auth;
 
-/** What kind of thing stands in the way of a command that could not be done; programs go on by it, people read the sentence. */
+/** The category of a failed command. Programs act on the category; people read the message. */
 public enum Obstacle {
-    /** What was asked for is not right in itself. */
+    /** The request itself is invalid. */
     INVALID,
-    /** Whoever asks may not do it. */
+    /** The caller lacks permission. */
     FORBIDDEN,
-    /** What it is about is not there. */
+    /** The target does not exist. */
     MISSING,
-    /** What is there already, or how the server is, does not allow it. */
+    /** The request conflicts with existing data or with the server's state. */
     CONFLICT,
-    /** The server cannot do it now; the same may work in a moment. */
+    /** The failure is temporary, so a retry may succeed. */
     BUSY
 }

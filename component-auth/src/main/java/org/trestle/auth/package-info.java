@@ -1,4 +1,4 @@
-/** Who a peer is: call bridge secrets, accounts, SASL. Knows nothing of streams. */
+/** Authentication: call bridge secrets, accounts and SASL. Independent of XMPP streams. */
 @NullMarked
 package org.trestle.auth;
 

@@ -140,7 +140,7 @@ final class ConversationIT {
         }
         BoundLogin elsewhere = closing.add(BoundLogin.connect(cluster.node(1)));
         String end = elsewhere.login("alice", "alice's password", new byte[] {1, 2, 3});
-        assertTrue(end.contains("<not-authorized/>") && end.contains("ends the TLS"), end);
+        assertTrue(end.contains("<not-authorized/>") && end.contains("terminates TLS"), end);
     }
 
     @Test

@@ -1,15 +1,15 @@
 package org.trestle.auth.accounts;
 
 /**
- * An account as a list shows it.
+ * An account as it appears in a listing.
  *
- * @param jid the bare Jid, normalised
+ * @param jid the normalised bare JID
  * @param admin whether it may administer the server
- * @param standing whether it may be used, and how long
+ * @param standing whether it is disabled, and when it expires
  */
 public record Account(String jid, boolean admin, Standing standing) {
 
-    /** An account that may be used, without an end. */
+    /** Creates an enabled account that never expires. */
     public Account(String jid, boolean admin) {
         this(jid, admin, Standing.ORDINARY);
     }

@@ -2,7 +2,7 @@ package org.trestle.auth.accounts;
 
 import org.trestle.auth.Obstacle;
 
-/** A command on accounts that could not be done; the message says what, why, and what to type next. */
+/** An account command failed. The message says what failed, why, and which command to run next. */
 public final class AccountException extends Exception {
     private static final long serialVersionUID = 1L;
 

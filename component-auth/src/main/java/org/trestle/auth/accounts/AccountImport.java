@@ -22,8 +22,8 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 
 /**
- * One run of an import: batch after batch, each written in one change while the keys of the next one are derived on all
- * processors. It has threads of its own, so that people who log in meanwhile do not wait behind it.
+ * One run of an account import. Each batch is written in one change while the keys of the next batch are derived on all
+ * processors. The import has its own threads, so that it does not delay logins.
  */
 final class AccountImport {
     private static final int BATCH = 200;
@@ -41,7 +41,7 @@ final class AccountImport {
     private int updated;
     private int unchanged;
 
-    /** {@code passwords}: whether accounts that exist get the passwords of the file. */
+    /** @param passwords whether existing accounts get the passwords from the file */
     AccountImport(
             Tables tables,
             DeletedNames deletedNames,
@@ -63,7 +63,7 @@ final class AccountImport {
         });
     }
 
-    /** Accounts of the file, with the keys of those that are to be written. */
+    /** A batch of accounts from the file, with the keys of those that must be written. */
     private record Batch(List<ImportFile.Wanted> wanted, Map<String, ScramKeys> keys) {}
 
     CompletionStage<ImportReport> run() {
@@ -108,7 +108,7 @@ final class AccountImport {
         }
     }
 
-    /** Whether it has the password already, in all forms that clients make their proofs of. */
+    /** Returns whether the account already has this password, with keys for all its normalization forms. */
     private boolean has(Row row, String password) {
         ScramKeys keys = OtherForm.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.other() != null || SaslPrep.of(password).equals(password);
@@ -123,7 +123,7 @@ final class AccountImport {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
-        int before = 0; // by an attempt whose answer was lost
+        int before = 0; // written by an earlier attempt whose response was lost
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(TableAccounts.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
@@ -170,7 +170,7 @@ final class AccountImport {
         }
     }
 
-    /** A leader is there again in a moment; room is not. */
+    /** Returns whether a retry may succeed. A missing leader is temporary, but a full state is not. */
     private static boolean mayPass(Throwable failure) {
         return failure instanceof ClusterUnavailableException && !(failure instanceof StateFullException);
     }
@@ -188,10 +188,10 @@ final class AccountImport {
 
     private static CompletionStage<Void> tooBusy(@Nullable String conflict) {
         return CompletableFuture.failedFuture(
-                new AccountException("account " + conflict + " is being changed by somebody else"));
+                new AccountException("account " + conflict + " is being changed concurrently; try again"));
     }
 
-    /** The failure, and how far the import has come when it has begun. */
+    /** Adds the import's progress to the failure's message if any accounts are done. */
     private Throwable withProgress(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         int done = added + updated + unchanged;
@@ -199,6 +199,6 @@ final class AccountImport {
         return done == 0 || !told
                 ? cause
                 : new AccountException(cause.getMessage() + "; " + done + " of "
-                        + file.wanted().size() + " users are done: type the same again, and it goes on there");
+                        + file.wanted().size() + " users are done: repeat the command to resume the import");
     }
 }

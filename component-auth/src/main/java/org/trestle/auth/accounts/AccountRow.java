@@ -5,7 +5,7 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableException;
 
-/** What the table {@code users} holds of an account: an octet of flags, the SCRAM keys. */
+/** An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. */
 record AccountRow(boolean admin, ScramKeys keys) {
     private static final ByteFormat FORMAT = new ByteFormat(2);
     private static final int ADMIN = 1;
@@ -17,14 +17,14 @@ record AccountRow(boolean admin, ScramKeys keys) {
         });
     }
 
-    /** Reads a row; throws {@link IllegalStateException} when it is damaged or of a newer version. */
+    /** Decodes a row. Throws {@link IllegalStateException} if it is corrupt or has a newer version. */
     static AccountRow decode(Row row) {
         try {
             return FORMAT.read(row.value(), in -> {
                 boolean admin = (in.readByte() & ADMIN) != 0;
                 AccountRow account = new AccountRow(admin, ScramKeys.decode(in));
                 if (in.available() > 0) {
-                    throw new IllegalArgumentException("it has octets after its keys");
+                    throw new IllegalArgumentException("it has trailing bytes after its keys");
                 }
                 return account;
             });

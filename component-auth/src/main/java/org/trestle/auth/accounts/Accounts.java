@@ -8,55 +8,56 @@ import java.util.function.Predicate;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * The accounts of the cluster, by bare Jid. Stages fail with {@link AccountException} or with {@link
- * org.trestle.cluster.api.ClusterUnavailableException}. A change is complete when every node that can be reached knows it. Any thread.
+ * The cluster's accounts, by bare JID. Stages fail with {@link AccountException} or
+ * {@link org.trestle.cluster.api.ClusterUnavailableException}. A change completes when every reachable node has applied
+ * it. Thread-safe.
  */
 public interface Accounts {
 
     /**
-     * What the name of a table begins with that holds what belongs to accounts. Each of its keys is a bare Jid, or a bare
-     * Jid, a slash, and anything. When an account is deleted its rows in all these tables go in the same change; whoever
-     * keeps more of it elsewhere listens with {@link #onDeleted}.
+     * The name prefix of the tables that hold account data. Each key is a bare JID, optionally followed by a slash and
+     * more. Deleting an account deletes its rows from all these tables in the same change. Code that stores account
+     * data elsewhere must listen with {@link #onDeleted}.
      */
     String BELONGINGS = "of-account.";
 
-    /** Adds an account; fails when it exists, or when the Jid or the password is not valid. */
+    /** Adds an account. Fails if it exists, or if the JID or the password is invalid. */
     CompletionStage<Account> add(String jid, String password, boolean admin);
 
-    /** Adds a guest's account: one that is deleted, with all that belongs to it, when {@code expiry} comes. */
+    /** Adds a guest account, which is deleted with all its data at {@code expiry}. */
     CompletionStage<Account> addGuest(String jid, String password, Instant expiry);
 
-    /** Ends an account at this moment, which may be the present one, as if it had been a guest's from the beginning. */
+    /** Makes an account expire like a guest account at the given time, which may be now. */
     CompletionStage<Void> endAt(String jid, Instant expiry);
 
-    /** Lets an account log in, or no longer; who is logged in stays so. */
+    /** Enables or disables logins to an account. Existing sessions are not affected. */
     CompletionStage<Void> enable(String jid, boolean enabled);
 
-    /** Whether an account may be used, and how long; that of an ordinary one also when there is none of this Jid. */
+    /** Returns whether an account is disabled and when it expires. An unknown JID has the default status. */
     Standing standing(String jid);
 
-    /** Whether there is an account of this bare Jid that may administer the server, and is not disabled. */
+    /** Returns whether this bare JID belongs to an enabled administrator account. */
     boolean isAdmin(String jid);
 
     /** Replaces the password of an account that exists. */
     CompletionStage<Void> passwd(String jid, String password);
 
-    /** Makes an account an administrator, or an administrator an ordinary account. */
+    /** Grants or revokes an account's administrator rights. */
     CompletionStage<Void> admin(String jid, boolean admin);
 
-    /** Deletes an account with all that belongs to it. */
+    /** Deletes an account and all its data. */
     CompletionStage<Void> del(String jid);
 
-    /** All accounts, ordered by Jid. */
+    /** Returns all accounts, ordered by JID. */
     List<Account> list();
 
-    /** How many there are. */
+    /** Returns the number of accounts. */
     int size();
 
-    /** Whether there is an account of this bare Jid. */
+    /** Returns whether an account with this bare JID exists. */
     boolean exists(String jid);
 
-    /** Whether this bare Jid is of somebody who has logged in without an account: nothing is kept for it. */
+    /** Returns whether this bare JID belongs to an anonymous user, for whom nothing is stored. */
     default boolean isAnonymous(String jid) {
         int at = jid.indexOf('@');
         return at > 0 && AnonymousNames.isLike(jid.substring(0, at)) && !exists(jid);
@@ -68,14 +69,16 @@ public interface Accounts {
     }
 
     /**
-     * Adds the accounts of a table as people save it (see {@link org.trestle.auth.sheet.Sheet}). Lines that are wrong are
-     * reported and left out, all others are written. A run that ended early can be repeated and goes on there.
+     * Imports accounts from a CSV file (see {@link org.trestle.auth.sheet.Sheet}). Invalid lines are reported and
+     * skipped; all others are written. Repeating an interrupted import resumes it.
      *
-     * @param passwords whether accounts that exist get the passwords of the file; else they stay as they are
-     * @param goOn asked after every batch, on a thread of the import; when it says no, the import ends
+     * @param passwords whether existing accounts get the passwords from the file; otherwise they are left unchanged
+     * @param goOn called after every batch on an import thread; the import stops if it returns false
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> goOn);
 
-    /** Tells the bare Jid of each account that was deleted; on the thread that applies the log, and must not block. */
+    /**
+     * Passes the bare JID of each deleted account to the listener, on the apply thread. The listener must not block.
+     */
     Subscription onDeleted(Consumer<String> listener);
 }

@@ -4,20 +4,22 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * The names of those who have logged in without an account (XEP-0175). Every node knows them by their form, so nothing has to
- * be kept. They begin with 8 hexadecimal digits, which conferencing clients take as a nickname.
+ * Generates the names of anonymous users (XEP-0175). Every node recognizes them by their format, so nothing must be
+ * stored. They start with 8 hexadecimal digits, which conferencing clients use as a nickname.
  */
 public final class AnonymousNames {
     private static final Pattern FORM = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
     private AnonymousNames() {}
 
-    /** One that nobody has had, and nobody can guess. */
+    /** Returns a new, unguessable name. */
     public static String next() {
         return UUID.randomUUID().toString();
     }
 
-    /** Whether this local part could be one; somebody may have an account of such a name. */
+    /**
+     * Returns whether this local part has the format of an anonymous name. A real account may also have such a name.
+     */
     public static boolean isLike(String local) {
         return local.length() == 36 && FORM.matcher(local).matches();
     }

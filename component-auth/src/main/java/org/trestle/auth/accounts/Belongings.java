@@ -9,12 +9,12 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
-/** The rows that belong to accounts: in the tables whose names begin with {@link Accounts#BELONGINGS}. */
+/** Finds and deletes the rows that accounts own, in the tables whose names start with {@link Accounts#BELONGINGS}. */
 final class Belongings {
-    /** The most rows that go together with their account; those of one who has more go before it. */
+    /** Maximum number of rows deleted in the same change as their account. Any excess is deleted beforehand. */
     static final int ONE_CHANGE = 1_000;
 
-    /** The most bytes of the keys of these rows: half of what a change may have. */
+    /** Maximum size of the keys of those rows, which is half the limit of a change. */
     static final int CHANGE_BYTES = 256 << 10;
 
     private static final int OVERHEAD = 32;
@@ -25,7 +25,10 @@ final class Belongings {
         this.tables = tables;
     }
 
-    /** All that an account has; its standing is the last, so that one that is removed in parts ends until it is gone. */
+    /**
+     * Returns all rows of an account. The status row is last, so that an account that is deleted in several steps stays
+     * expired until it is gone.
+     */
     List<Row> of(String jid) {
         List<Row> rows = new ArrayList<>();
         for (String table : tables.names()) {
@@ -44,7 +47,10 @@ final class Belongings {
         }
     }
 
-    /** Deletes what is more than one change takes; completes with the rest, which the caller deletes. */
+    /**
+     * Deletes the rows that do not fit into one change, and completes with the remaining ones, which the caller
+     * deletes.
+     */
     CompletionStage<List<Row>> without(String jid) {
         List<Row> rows = of(jid);
         int fitting = fitting(rows, ONE_CHANGE, CHANGE_BYTES);
@@ -57,13 +63,13 @@ final class Belongings {
     }
 
     /**
-     * Deletes rows of accounts that are gone, which were written at the moment at which they went: as many as one change
-     * takes. Completes with their number. Passes over all rows on the calling thread.
+     * Deletes as many orphaned rows as fit into one change, and completes with their number. Such rows were written
+     * while their account was being deleted. Scans all rows on the calling thread.
      */
     CompletionStage<Integer> sweep() {
         List<Row> orphans = new ArrayList<>();
         if (tables.rows(TableAccounts.TABLE).isEmpty()) {
-            // Without any account nothing is known to be left over: they may be kept elsewhere.
+            // Without any accounts, no row is known to be orphaned, because the accounts may be stored elsewhere.
             return CompletableFuture.completedFuture(0);
         }
         for (String table : tables.names()) {
@@ -78,7 +84,7 @@ final class Belongings {
         if (orphans.isEmpty()) {
             return CompletableFuture.completedFuture(0);
         }
-        // For each row there may be one that says that its account is still gone.
+        // Each row may need a second operation, which asserts that its account still does not exist.
         List<Row> rows = orphans.subList(0, fitting(orphans, ONE_CHANGE, CHANGE_BYTES / 2));
         Change.Builder change = Change.of();
         rows.forEach(row -> change.delete(row.table(), row.key(), row.version()));
@@ -94,7 +100,7 @@ final class Belongings {
         return slash < 0 ? row.key() : row.key().substring(0, slash);
     }
 
-    /** How many of these, from the first on, go into one change; at least one when there is one. */
+    /** Returns how many of the leading rows fit into one change; at least one unless the list is empty. */
     static int fitting(List<Row> rows, int most, int mostBytes) {
         int bytes = 0;
         for (int i = 0; i < rows.size(); i++) {
@@ -106,7 +112,7 @@ final class Belongings {
         return rows.size();
     }
 
-    /** Bytes that its deletion takes, at the most. */
+    /** Returns an upper bound for the encoded size of the row's deletion. */
     private static int cost(Row row) {
         return OVERHEAD + row.table().length() + 3 * row.key().length();
     }

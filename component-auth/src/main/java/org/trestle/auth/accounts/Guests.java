@@ -16,12 +16,14 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The accounts that end at a moment, the next first; and their removal with all that belongs to them. Each node knows the
- * same ones, so it does not matter which of them removes: of several that do it at once the first one's change applies. Any
- * thread.
+ * Tracks expiring accounts in order of expiry, and deletes them with all their data. Every node has the same view, so
+ * any node may delete them. If several do so concurrently, the first change applies. Thread-safe.
  */
 public final class Guests implements AutoCloseable {
-    /** What one change removes: more than is left of an account of which a part had to go before. */
+    /**
+     * Maximum rows deleted in one change. It exceeds what remains of a large account after its excess rows were
+     * deleted.
+     */
     static final int ROWS = Belongings.ONE_CHANGE + 500;
 
     private static final int BYTES = Belongings.CHANGE_BYTES + (64 << 10);
@@ -48,7 +50,7 @@ public final class Guests implements AutoCloseable {
         tables.rows(Standing.TABLE).forEach(this::note);
     }
 
-    /** Takes over what the table says now; so it does not matter in which order changes are heard of. */
+    /** Reads the account's current status from the table, so the order of notifications does not matter. */
     private void note(@Nullable Row changed) {
         if (changed != null) {
             known.compute(changed.key(), (jid, former) -> {
@@ -66,20 +68,20 @@ public final class Guests implements AutoCloseable {
         }
     }
 
-    /** How many there are. */
+    /** Returns the number of expiring accounts. */
     public int size() {
         return known.size();
     }
 
-    /** When the next one ends; null when there is none. */
+    /** Returns the next expiry time, or null if there is none. */
     public @Nullable Instant next() {
         Ending first = endings.isEmpty() ? null : endings.first();
         return first == null ? null : first.at;
     }
 
     /**
-     * Removes those that have ended, a bounded number in each change, until none is left; completes with their number. Does
-     * nothing while an earlier call is at it.
+     * Deletes all expired accounts, a bounded number per change, and completes with their number. Does nothing while an
+     * earlier call is in progress.
      */
     public CompletionStage<Integer> removeEnded(Instant now) {
         if (!removing.compareAndSet(false, true)) {
@@ -115,7 +117,7 @@ public final class Guests implements AutoCloseable {
             return CompletableFuture.completedFuture(before);
         }
         int count = before + accounts.size();
-        // The standing that was read must still stand: a guest whose time was extended at this moment stays.
+        // The deletion is conditional on the status that was read, so a guest whose expiry was just extended survives.
         rows.forEach(row ->
                 change.delete(row.table(), row.key(), row.table().equals(Standing.TABLE) ? row.version() : Change.ANY));
         return DeletedNames.commitDeletion(tables, change.build(), accounts)
@@ -124,8 +126,8 @@ public final class Guests implements AutoCloseable {
     }
 
     /**
-     * Removes rows that were written for an account, a guest's or another, at the moment at which it went: a bounded number.
-     * Completes with it. Passes over all rows on the calling thread, which must not be an event loop.
+     * Deletes a bounded number of rows that were written while their account, guest or not, was being deleted, and
+     * completes with that number. Scans all rows on the calling thread, which must not be an event loop.
      */
     public CompletionStage<Integer> sweep() {
         return belongings.sweep();

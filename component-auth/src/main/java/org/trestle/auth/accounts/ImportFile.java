@@ -11,12 +11,12 @@ import org.trestle.auth.sheet.Sheet;
 import org.trestle.auth.sheet.SheetRow;
 
 /**
- * The accounts that a table with addresses and passwords asks for, and the lines that are wrong. Nothing that is said about a
- * line repeats any of it: where columns are swapped, or a comma is missing, the address is a password.
+ * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,
+ * because with swapped columns or a missing comma the address field contains a password.
  */
 record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError> errors) {
 
-    /** One account: bare Jid and password, both prepared. */
+    /** One account to import, with its prepared bare JID and password. */
     record Wanted(String jid, String password) {
         @Override
         public String toString() {
@@ -51,7 +51,10 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
         return new ImportFile(wanted, refused, errors);
     }
 
-    /** The column with most users of this server: a password may look like an address, too. */
+    /**
+     * Finds the address column. It prefers the column with the most addresses in served domains, because a password may
+     * also look like an address.
+     */
     private static int address(Sheet sheet, ServedDomains domains) {
         int served = sheet.mostly(field -> {
             String jid = jid(field);
@@ -69,8 +72,8 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
         long wide = sheet.rows().stream().filter(row -> row.fields().size() > 2).count();
         if (address > 1 || 2 * wide > sheet.rows().size()) {
             throw new AccountException(
-                    "most lines of the file have more than two columns, and nothing says which one is the "
-                            + "password; write their names into the first line, such as jid,password,name");
+                    "most lines of the file have more than two columns, and nothing says which one is "
+                            + "the password; write their names into the first line, such as jid,password,name");
         }
         return 1 - address;
     }

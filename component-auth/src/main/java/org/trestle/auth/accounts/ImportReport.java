@@ -3,21 +3,21 @@ package org.trestle.auth.accounts;
 import java.util.List;
 
 /**
- * What an import has done so far.
+ * The progress of an import.
  *
- * @param added accounts that were not there before
- * @param updated accounts that have a new password now
- * @param unchanged accounts that had that password already
- * @param refused how many lines were wrong
- * @param left accounts that it has not come to
- * @param errors the first {@value #ERRORS_KEPT} of the wrong lines
+ * @param added new accounts
+ * @param updated accounts whose password was changed
+ * @param unchanged accounts that already had that password
+ * @param refused the number of invalid lines
+ * @param left accounts that have not been processed
+ * @param errors the first {@value #ERRORS_KEPT} invalid lines
  */
 public record ImportReport(int added, int updated, int unchanged, int refused, int left, List<LineError> errors) {
 
-    /** How many wrong lines a report names. */
+    /** Maximum number of invalid lines that a report lists. */
     public static final int ERRORS_KEPT = 100;
 
-    /** A line that was left out, counted from 1, and why. Never holds the password. */
+    /** A skipped line, numbered from 1, and the reason. It never contains the password. */
     public record LineError(int line, String reason) {
         @Override
         public String toString() {

@@ -9,21 +9,21 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * When an account's sessions came and went last, as far as the cluster has been told; seconds are lost when a node is.
+ * An account's last login and logout, as recorded in the cluster. The last few seconds are lost if a node fails.
  *
- * @param login when its last session began; null when that is not known
- * @param logout when the last of its sessions ended; null when that is not known
+ * @param login when its latest session began, or null if unknown
+ * @param logout when its last session ended, or null if unknown
  */
 public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
 
-    /** Nothing is known. */
+    /** Neither time is known. */
     public static final LastSeen NEVER = new LastSeen(null, null);
 
     private static final String TABLE = Accounts.BELONGINGS + "last-seen";
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final long UNKNOWN = Long.MIN_VALUE;
 
-    /** What is known of this bare Jid. */
+    /** Returns the record of this bare JID. */
     public static LastSeen of(Tables tables, String jid) {
         Row row = tables.get(TABLE, jid);
         if (row == null) {
@@ -40,7 +40,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
         return millis == UNKNOWN ? null : Instant.ofEpochMilli(millis);
     }
 
-    /** Adds to a change that this is known of a bare Jid. */
+    /** Adds a write of this record for a bare JID to the change. */
     public void write(Change.Builder change, String jid) {
         change.put(TABLE, jid, FORMAT.write(out -> {
             out.writeLong(login == null ? UNKNOWN : login.toEpochMilli());
@@ -48,7 +48,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
         }));
     }
 
-    /** This, with what is newer in the other. */
+    /** Merges a newer record into this one. */
     public LastSeen and(LastSeen newer) {
         return new LastSeen(newer.login == null ? login : newer.login, newer.logout == null ? logout : newer.logout);
     }

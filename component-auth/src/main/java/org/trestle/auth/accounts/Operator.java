@@ -2,19 +2,19 @@ package org.trestle.auth.accounts;
 
 import java.util.Locale;
 
-/** An account without XMPP, for somebody or something that manages the server and talks to nobody. */
+/** A management account for a person or a program. It cannot log in to XMPP. */
 public record Operator(String name, Role role) {
 
-    /** What it may do. */
+    /** The account's permissions. */
     public enum Role {
-        /** Everything. */
+        /** May do everything. */
         ADMIN,
-        /** See everything but secrets, and change nothing. */
+        /** May read everything except secrets, and change nothing. */
         AUDIT,
-        /** Everything that a program does, which has no use for pages. */
+        /** May do everything that a program needs, which excludes the web pages. */
         API;
 
-        /** As operators type it: {@code audit}. */
+        /** Returns the name as operators type it, such as {@code audit}. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }

@@ -17,15 +17,15 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * The accounts without XMPP. They have a table of their own, because nodes of older versions take each row of {@code users} for
- * somebody with a Jid: key = the name as {@link Prepared#username} has it, value = an octet for the role, the SCRAM keys. Stages
- * fail as those of {@link Accounts}. Any thread.
+ * Stores the management accounts. They have their own table, because older nodes treat every row of {@code users} as an
+ * XMPP account. The key is the name as {@link Prepared#username} prepares it. The value is one byte for the role,
+ * followed by the SCRAM keys. Stages fail like those of {@link Accounts}. Thread-safe.
  */
 public final class Operators implements Credentials {
     static final String TABLE = "operators";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
-    /** The place of each is stored. */
+    /** The list index is the stored value, so the order must not change. */
     private static final List<Operator.Role> ROLES =
             List.of(Operator.Role.ADMIN, Operator.Role.AUDIT, Operator.Role.API);
 
@@ -39,7 +39,7 @@ public final class Operators implements Credentials {
         this.derivation = derivation;
     }
 
-    /** Adds one; fails when there is one of this name, or when the name or the password is not valid. */
+    /** Adds an account. Fails if the name is taken, or if the name or the password is invalid. */
     public CompletionStage<Operator> add(String name, Operator.Role role, String password) {
         return named(name, key -> {
             if (tables.get(TABLE, key) != null) {
@@ -56,7 +56,7 @@ public final class Operators implements Credentials {
         });
     }
 
-    /** Replaces the password of one that exists. */
+    /** Replaces the password of an existing account. */
     public CompletionStage<Void> passwd(String name, String password) {
         return present(
                 name,
@@ -75,14 +75,14 @@ public final class Operators implements Credentials {
                         .build()));
     }
 
-    /** All of them, ordered by name. */
+    /** Returns all management accounts, ordered by name. */
     public List<Operator> list() {
         return tables.rows(TABLE).stream()
                 .map(row -> new Operator(row.key(), decode(row).role()))
                 .toList();
     }
 
-    /** The one that somebody means who types this name; null when there is none. */
+    /** Returns the account for a name as typed, or null if there is none. */
     public @Nullable Operator find(String name) {
         try {
             Row row = tables.get(TABLE, Prepared.username(name));
@@ -98,7 +98,10 @@ public final class Operators implements Credentials {
         return row == null ? null : decode(row).keys();
     }
 
-    /** The name as it is kept; throws {@link IllegalArgumentException} in words when it can be none. */
+    /**
+     * Returns the name in its stored form. Throws {@link IllegalArgumentException} with an explanation if it is
+     * invalid.
+     */
     public static String checked(String name) {
         if (name.indexOf('@') >= 0) {
             throw new IllegalArgumentException(
@@ -147,7 +150,9 @@ public final class Operators implements Credentials {
         });
     }
 
-    /** Throws {@link IllegalStateException} when the row is damaged or of a newer version: nobody is let in by it. */
+    /**
+     * Throws {@link IllegalStateException} if the row is corrupt or has a newer version, so that it permits no login.
+     */
     private static Value decode(Row row) {
         try {
             return FORMAT.read(row.value(), in -> {

@@ -9,26 +9,26 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * The keys of a password's other form ({@link ScramKeys#other}), for those few passwords that have one. They have a row of their
- * own, so that nodes of an older version read the accounts, too; when such a node sets another password it leaves this
- * row, which counts no longer because its salts are not those of the account.
+ * Stores the keys for a password's alternate normalization ({@link ScramKeys#other}), which few passwords have. They
+ * are in a separate row, so that older nodes can still read the account. If such a node changes the password, it leaves
+ * this row behind, and the row is ignored because its salts no longer match the account's.
  */
 final class OtherForm {
-    /** Key: bare Jid. Value: the keys. */
+    /** Maps a bare JID to the alternate keys. */
     static final String TABLE = Accounts.BELONGINGS + "other-form";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
     private OtherForm() {}
 
-    /** An account's keys with those of the other form, when there are any. */
+    /** Adds the alternate keys, if any, to an account's keys. */
     static ScramKeys with(ScramKeys keys, Tables tables, String jid) {
         Row row = tables.get(TABLE, jid);
         ScramKeys other = row == null ? null : decode(row.value());
         return other != null && other.hasSaltsOf(keys) ? keys.withOther(other) : keys;
     }
 
-    /** Writes them beside the account's row, or deletes those of the password before. */
+    /** Writes the alternate keys, or deletes those of the previous password if the new one has none. */
     static Change.Builder write(Change.Builder change, String jid, ScramKeys keys, Tables tables) {
         ScramKeys other = keys.other();
         if (other != null) {
@@ -41,7 +41,7 @@ final class OtherForm {
         try {
             return FORMAT.read(value, ScramKeys::decode);
         } catch (UnreadableException damaged) {
-            return null; // the account's own keys are good
+            return null; // the account's primary keys are still valid
         }
     }
 }

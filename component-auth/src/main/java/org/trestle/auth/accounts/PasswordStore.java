@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramKeys;
 
-/** The passwords of everybody: of users by their bare Jids, and of accounts without XMPP by their names. */
+/** The credentials of all accounts: of users by bare JID, and of management accounts by name. */
 public record PasswordStore(Credentials users, Credentials operators) implements Credentials {
 
     private Credentials of(String account) {

@@ -6,9 +6,9 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The domains whose accounts may be added; asked each time. */
+/** The domains in which accounts may be added. They are looked up at each use. */
 public final class ServedDomains {
-    /** Every domain is fine. */
+    /** Allows every domain. */
     public static final ServedDomains ANY = new ServedDomains(null);
 
     private final @Nullable Supplier<? extends Collection<String>> domains;
@@ -17,17 +17,17 @@ public final class ServedDomains {
         this.domains = domains;
     }
 
-    /** Those domains only. */
+    /** Allows only the supplied domains. */
     public static ServedDomains only(Supplier<? extends Collection<String>> domains) {
         return new ServedDomains(domains);
     }
 
-    /** Whether somebody could log in as this bare Jid. */
+    /** Returns whether this server serves the domain of the bare JID. */
     boolean serves(String jid) {
         return domains == null || domains.get().contains(jid.substring(jid.indexOf('@') + 1));
     }
 
-    /** Why not, without the Jid. */
+    /** Returns the error message for an unserved domain, without quoting the JID. */
     String others() {
         TreeSet<String> served = new TreeSet<>(domains == null ? Set.of() : domains.get());
         return served.isEmpty()
@@ -36,7 +36,10 @@ public final class ServedDomains {
                         + "; to serve it too, type: xmpp multi_domain add <domain>";
     }
 
-    /** This bare Jid; throws {@link IllegalArgumentException}, in words for the operator, when nobody could log in as it. */
+    /**
+     * Returns the bare JID. Throws {@link IllegalArgumentException} with an operator message if its domain is not
+     * served.
+     */
     String checked(String jid) {
         if (domains == null) {
             return jid;

@@ -11,14 +11,14 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Which accounts without XMPP may log in over SSH, and the public keys that let them in without a password. A new account may;
- * one of a release that had no SSH was made for other things, and has no row here. Key = the name as {@link Operators} keeps it,
- * value = the public keys, each as in a file {@code authorized_keys}. Any thread.
+ * Stores which management accounts may log in over SSH, and their public keys. New accounts have access. Accounts
+ * created by a release without SSH were meant for other purposes and have no row here. The key is the name as
+ * {@link Operators} stores it. The value is the public keys in {@code authorized_keys} format. Thread-safe.
  */
 public final class SshAccess {
     static final String TABLE = "operators.ssh";
 
-    /** The most keys of one account. */
+    /** Maximum number of keys per account. */
     public static final int MOST_KEYS = 20;
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -30,7 +30,7 @@ public final class SshAccess {
         this.tables = tables;
     }
 
-    /** The names of those who may, ordered. */
+    /** Returns the sorted names of the accounts with SSH access. */
     public List<String> names() {
         return tables.rows(TABLE).stream().map(Row::key).toList();
     }
@@ -39,7 +39,7 @@ public final class SshAccess {
         return tables.get(TABLE, name) != null;
     }
 
-    /** Lets an account in, or shuts it out and forgets its keys. */
+    /** Grants SSH access to an account, or revokes it and deletes the account's keys. */
     public CompletionStage<Tables.Outcome> give(String name, boolean given) {
         Change.Builder change = Change.of();
         if (given) {
@@ -65,16 +65,16 @@ public final class SshAccess {
                 return List.copyOf(keys);
             });
         } catch (UnreadableException damaged) {
-            return List.of(); // which lets nobody in
+            return List.of(); // no key is accepted
         }
     }
 
-    /** Replaces the public keys of an account, which may log in from then on. */
+    /** Replaces an account's public keys and grants it SSH access. */
     public CompletionStage<Tables.Outcome> keys(String name, List<String> keys) {
         return tables.commit(Change.of().put(TABLE, name, encode(keys)).build());
     }
 
-    /** Calls {@code changed} after each change, on the thread that applies the log: it must not block. */
+    /** Calls {@code changed} after each change, on the apply thread. It must not block. */
     public Subscription watch(Runnable changed) {
         return tables.watch(TABLE, (before, after) -> changed.run());
     }

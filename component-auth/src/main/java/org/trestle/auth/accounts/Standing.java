@@ -7,34 +7,34 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Whether an account may be used.
+ * The status that determines whether an account may log in.
  *
- * @param disabled by an administrator, until it is enabled again
- * @param expiry when a guest's account ends and is deleted; null for one that stays
+ * @param disabled whether an administrator has disabled it
+ * @param expiry when a guest account expires and is deleted; null for a permanent account
  */
 public record Standing(boolean disabled, @Nullable Instant expiry) {
 
-    /** That of an account of which nothing else was said. */
+    /** The default status: enabled and permanent. */
     public static final Standing ORDINARY = new Standing(false, null);
 
-    /** Key: bare Jid; no row means {@link #ORDINARY}. */
+    /** The key is the bare JID. A missing row means {@link #ORDINARY}. */
     static final String TABLE = Accounts.BELONGINGS + "standing";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int DISABLED = 1;
     private static final int EXPIRES = 2;
 
-    /** A guest until this moment; whole milliseconds. */
+    /** Returns the status of a guest with this expiry, truncated to milliseconds. */
     public static Standing guest(Instant expiry) {
         return new Standing(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
     }
 
-    /** Whether nobody may log in any more. */
+    /** Returns whether the account is disabled or has expired. */
     public boolean closed(Instant now) {
         return disabled || ended(now);
     }
 
-    /** Whether a guest's time is over. */
+    /** Returns whether the account has expired. */
     public boolean ended(Instant now) {
         return expiry != null && !now.isBefore(expiry);
     }
@@ -48,7 +48,7 @@ public record Standing(boolean disabled, @Nullable Instant expiry) {
         });
     }
 
-    /** What cannot be read is closed: nobody logs in by a damaged row. */
+    /** Decodes a row. An unreadable row counts as disabled, so that it permits no login. */
     static Standing decode(@Nullable Row row) {
         if (row == null) {
             return ORDINARY;
@@ -58,7 +58,7 @@ public record Standing(boolean disabled, @Nullable Instant expiry) {
                 int flags = in.readByte();
                 Instant expiry = (flags & EXPIRES) == 0 ? null : Instant.ofEpochMilli(in.readLong());
                 if (in.available() > 0) {
-                    throw new IllegalArgumentException("it has octets after its end");
+                    throw new IllegalArgumentException("it has trailing bytes");
                 }
                 return new Standing((flags & DISABLED) != 0, expiry);
             });

@@ -27,7 +27,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
-/** The accounts in the replicated table {@code users}: key = bare Jid, value = {@link AccountRow}. */
+/** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
 public final class TableAccounts implements Accounts, Credentials {
 
     static final String TABLE = "users";
@@ -45,12 +45,12 @@ public final class TableAccounts implements Accounts, Credentials {
         this(tables, derivation, InstantSource.system());
     }
 
-    /** Accounts of any domain; {@code clock} tells when a guest's time is over. */
+    /** Allows accounts in any domain. {@code clock} determines when guests expire. */
     public TableAccounts(Tables tables, KeyDerivation derivation, InstantSource clock) {
         this(tables, derivation, clock, ServedDomains.ANY);
     }
 
-    /** {@code domains}: those that an account that is added may have. */
+    /** @param domains the domains in which accounts may be added */
     public TableAccounts(Tables tables, KeyDerivation derivation, InstantSource clock, ServedDomains domains) {
         this(tables, derivation, clock, domains, new DeletedNames(tables));
     }
@@ -110,7 +110,9 @@ public final class TableAccounts implements Accounts, Credentials {
                         : failed(Obstacle.CONFLICT, existsAlready(key)));
     }
 
-    /** Nothing that was written late for an account of the same name may fall to the new one. */
+    /**
+     * Also deletes leftover rows of a former account with the same name, so that the new account does not inherit them.
+     */
     private Change added(String key, AccountRow account, Standing standing, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
         DeletedNames.requireClean(change, key);
@@ -246,7 +248,10 @@ public final class TableAccounts implements Accounts, Credentials {
                 .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
                 .whenComplete((done, failed) -> {
                     if (failed != null) { // the next login with this password tries again
-                        LOG.debug("the other form of the password of {} has no keys yet: {}", jid, failed.getMessage());
+                        LOG.debug(
+                                "cannot yet store the keys for the SASLprep form of the password of {}: {}",
+                                jid,
+                                failed.getMessage());
                     }
                 });
     }
@@ -311,7 +316,7 @@ public final class TableAccounts implements Accounts, Credentials {
                         "account " + key + " was changed by somebody else at the same moment; try again"));
     }
 
-    /** Who is told that the account is there may log in at any node next. */
+    /** Waits until all nodes have the account, because the caller may log in at any node next. */
     private CompletionStage<Account> everywhere(Account added) {
         return tables.everywhere().handle((done, lost) -> added);
     }
@@ -320,7 +325,7 @@ public final class TableAccounts implements Accounts, Credentials {
         return derived(derivation, prepared);
     }
 
-    /** The keys of a password as somebody has typed it. */
+    /** Prepares a password as typed and derives its keys. */
     static CompletionStage<ScramKeys> keys(KeyDerivation derivation, String password) {
         try {
             return derived(derivation, Prepared.password(password));

@@ -7,12 +7,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the logins without an account on one node, and says who has to wait: nobody can be asked for a password, and all nodes
- * write each login down. Any thread.
+ * Rate-limits anonymous logins on one node. They require no password, yet each one is written to the log of every node.
+ * Thread-safe.
  */
 public final class AnonymousLogins {
     private static final String EVERYBODY = "";
-    /** Most addresses; beyond it the oldest are forgotten. */
+    /** Maximum number of tracked addresses. The oldest are evicted beyond it. */
     private static final int REMEMBERED = 50_000;
 
     private final Limits limits;
@@ -23,18 +23,17 @@ public final class AnonymousLogins {
     private final LongAdder refusedInAll = new LongAdder();
 
     /**
-     * How many are free at once, and how fast they come back.
+     * The burst sizes and refill rates.
      *
-     * @param perAddress of one IPv4 address, or one IPv6 network of 64 bits
-     * @param perNode from everywhere
+     * @param perAddress for one IPv4 address or one IPv6 /64 network
+     * @param perNode for all addresses together
      */
     public record Limits(Budget perAddress, Budget perNode) {
-        /** What is right when nobody says otherwise. */
         public static final Limits DEFAULT =
                 new Limits(new Budget(500, Duration.ofMillis(100)), new Budget(5000, Duration.ofMillis(5)));
     }
 
-    /** @param nanoTime a clock as {@link System#nanoTime} */
+    /** @param nanoTime a clock like {@link System#nanoTime} */
     public AnonymousLogins(Limits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;
@@ -42,7 +41,7 @@ public final class AnonymousLogins {
         this.all = new FailureCounts(limits.perNode(), REMEMBERED);
     }
 
-    /** Counts one more; false, with all as before, when it is one too many. */
+    /** Counts one login. Returns false and counts nothing if a limit is exceeded. */
     public boolean take(@Nullable InetAddress peer) {
         long now = nanoTime.getAsLong();
         String address = peer == null ? "local" : Subscriber.of(peer);
@@ -58,12 +57,12 @@ public final class AnonymousLogins {
         return true;
     }
 
-    /** How often somebody was turned away because many had come from his address. */
+    /** Returns the number of logins refused by the per-address limit. */
     public long refusedAddresses() {
         return refusedAddresses.sum();
     }
 
-    /** How often somebody was turned away because many had come to this node. */
+    /** Returns the number of logins refused by the per-node limit. */
     public long refusedInAll() {
         return refusedInAll.sum();
     }

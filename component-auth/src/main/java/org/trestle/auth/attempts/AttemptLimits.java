@@ -3,17 +3,18 @@ package org.trestle.auth.attempts;
 import java.time.Duration;
 
 /**
- * The limits of failed logins on one node.
+ * The rate limits for failed logins on one node.
  *
- * @param perAddress of one IPv4 address, or one IPv6 network of 64 bits, whatever accounts it tries
- * @param perAccountAndAddress of one account from one address
- * @param perAccount of one account from everywhere; beyond it each address has a single failure for this account instead
- *     of those of {@code perAccountAndAddress}, so that its owner gets in at the first try from wherever nobody has guessed
- * @param remembered most addresses, pairs and accounts that are remembered, each, and at most one per 32 KiB of heap; beyond it the oldest are forgotten
+ * @param perAddress for one IPv4 address or one IPv6 /64 network, across all accounts
+ * @param perAccountAndAddress for one account from one address
+ * @param perAccount for one account from all addresses; beyond it, each address is allowed a single failure for this
+ *     account instead of {@code perAccountAndAddress}, so that the owner can still log in at the first attempt from an
+ *     address without failures
+ * @param remembered the maximum number of tracked addresses, pairs and accounts, each, and at most one per 32 KiB of
+ *     heap; the oldest are evicted beyond it
  */
 public record AttemptLimits(Budget perAddress, Budget perAccountAndAddress, Budget perAccount, int remembered) {
 
-    /** What is right when nobody says otherwise. */
     public static final AttemptLimits DEFAULT = new AttemptLimits(
             new Budget(50, Duration.ofSeconds(10)),
             new Budget(10, Duration.ofMinutes(1)),

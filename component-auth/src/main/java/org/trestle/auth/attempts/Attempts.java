@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts failed logins of one node, and says who has to wait. Right passwords cost nothing. Accounts that do not exist are
- * counted like others, so that nobody learns from it which do. Any thread.
+ * Rate-limits failed logins on one node. Successful logins are not counted. Nonexistent accounts are treated like real
+ * ones, so that the limits do not reveal which accounts exist. Thread-safe.
  */
 public final class Attempts {
     private static final int SINGLE = 1;
@@ -20,7 +20,7 @@ public final class Attempts {
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedAccounts = new LongAdder();
 
-    /** @param nanoTime a clock as {@link System#nanoTime} */
+    /** @param nanoTime a clock like {@link System#nanoTime} */
     public Attempts(AttemptLimits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;
@@ -29,32 +29,32 @@ public final class Attempts {
         this.accounts = new FailureCounts(limits.perAccount(), limits.remembered());
     }
 
-    /** With the usual limits and the machine's clock. */
+    /** Creates a limiter with the default limits and the system clock. */
     public static Attempts standard() {
         return new Attempts(AttemptLimits.DEFAULT, System::nanoTime);
     }
 
-    /** A try from an address, which has to say how it ended. */
+    /** Starts a login attempt from an address. The caller must report its outcome. */
     public Try begin(@Nullable InetAddress peer) {
         return new Try(peer == null ? "local" : Subscriber.of(peer));
     }
 
-    /** How often somebody was turned away because of too many failures from his address. */
+    /** Returns the number of attempts refused because of too many failures from their address. */
     public long refusedAddresses() {
         return refusedAddresses.sum();
     }
 
-    /** How often somebody was turned away because of too many failures for this account. */
+    /** Returns the number of attempts refused because of too many failures for their account. */
     public long refusedAccounts() {
         return refusedAccounts.sum();
     }
 
-    /** How many counts were dropped too early because there were too many of them. */
+    /** Returns the number of counters that were evicted early because the tables were full. */
     public long forgotten() {
         return addresses.forgotten() + pairs.forgotten() + accounts.forgotten();
     }
 
-    /** One try. One caller at a time. */
+    /** One login attempt. Not thread-safe. */
     public final class Try {
         private final String address;
         private @Nullable String account;
@@ -65,10 +65,10 @@ public final class Attempts {
         }
 
         /**
-         * Whether the password of this account may be looked at now. Counts as a failure of the account from this address
-         * until it is said to be none, so that many tries at the same time gain nothing.
+         * Returns whether this account's password may be checked now. The attempt counts as a failure for the account
+         * and address until another outcome is reported, so parallel attempts cannot exceed the limit.
          *
-         * @param jid a bare Jid, normalised
+         * @param jid a normalised bare JID
          */
         public boolean take(String jid) {
             long now = nanoTime.getAsLong();
@@ -88,14 +88,14 @@ public final class Attempts {
             return true;
         }
 
-        /** The password was right: what was counted for the account from this address is forgotten. */
+        /** Reports a correct password, which clears the failures of this account from this address. */
         public void right() {
             if (pair != null) {
                 pairs.clear(pair);
             }
         }
 
-        /** The password was wrong. */
+        /** Reports a wrong password. */
         public void wrong() {
             long now = nanoTime.getAsLong();
             addresses.add(address, limits.perAddress().failures(), now);
@@ -104,7 +104,7 @@ public final class Attempts {
             }
         }
 
-        /** Nobody looked at the password after all. */
+        /** Reports that the password was not checked after all. */
         public void undone() {
             if (pair != null) {
                 pairs.remove(pair, nanoTime.getAsLong());

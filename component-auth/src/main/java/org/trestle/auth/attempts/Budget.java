@@ -3,10 +3,10 @@ package org.trestle.auth.attempts;
 import java.time.Duration;
 
 /**
- * How many failures are free at once, and how fast they are forgotten.
+ * A rate limit for failures, as a burst size and a recovery time.
  *
- * @param failures that somebody may have made lately; one more is refused
- * @param recovery until one of them is forgotten
+ * @param failures the number of recent failures after which further attempts are refused
+ * @param recovery the time after which one failure is forgotten
  */
 public record Budget(int failures, Duration recovery) {
     public Budget {

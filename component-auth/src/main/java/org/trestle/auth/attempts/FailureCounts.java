@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
- * Failures by key, each forgotten after its time. What is kept of a key is one moment: when the last of its failures will
- * be forgotten. There are two generations of keys, so that the oldest half goes at once when there are too many. Any thread.
+ * Counts failures by key, and forgets them at a fixed rate. Only one timestamp is stored per key: the time at which its
+ * last failure expires. Keys are kept in two generations, so that the older half can be evicted at once when there are
+ * too many. Thread-safe.
  */
 final class FailureCounts {
     private static final long HEAP_BYTES_PER_KEY = 32 * 1024;
@@ -40,14 +41,14 @@ final class FailureCounts {
         this.most = (int) Math.min(remembered, NodeMemory.heapPercent(100) / HEAP_BYTES_PER_KEY);
     }
 
-    /** Whether fewer than {@code free} failures are remembered. */
+    /** Returns whether the key has fewer than {@code free} failures. */
     boolean below(String name, int free, long now) {
         String key = key(name);
         Long clear = generations().get(key);
         return clear == null || failures(clear, now) < free;
     }
 
-    /** Counts one more, when fewer than {@code free} are remembered; false, with all as before, when not. */
+    /** Counts a failure if the key has fewer than {@code free}. Otherwise returns false and changes nothing. */
     boolean add(String name, int free, long now) {
         String key = key(name);
         Generations all = roomFor(key);
@@ -63,7 +64,7 @@ final class FailureCounts {
         return counted[0];
     }
 
-    /** Takes one back. */
+    /** Removes one failure. */
     void remove(String name, long now) {
         String key = key(name);
         Generations all = generations();
@@ -77,12 +78,12 @@ final class FailureCounts {
         all.former().remove(key);
     }
 
-    /** How many keys were dropped while their failures counted, because there were too many. */
+    /** Returns the number of keys that were evicted because there were too many. */
     long forgotten() {
         return forgotten.sum();
     }
 
-    /** A failure that is half forgotten counts as one. */
+    /** Returns the current number of failures, rounded up. */
     private long failures(long clear, long now) {
         long left = clear - now;
         return left <= 0 ? 0 : (left + recovery - 1) / recovery;

@@ -3,44 +3,47 @@ package org.trestle.auth.attempts;
 import java.util.Locale;
 
 /**
- * Why a login was refused, as the operator may know it. Peers learn the condition of RFC 6120 section 6.5 only, which several
- * causes share, and words that tell no more.
+ * The reason for a refused login, as shown to the operator. The peer receives only the RFC 6120 section 6.5 condition,
+ * which several reasons share, and a text that reveals nothing more.
  */
 public enum LoginRefusal {
     WRONG_PASSWORD("not-authorized", "the user name or the password is wrong", "the password is wrong"),
     NO_ACCOUNT("not-authorized", WRONG_PASSWORD.told, "there is no such account"),
-    /** Told only to those who have proved who they are. */
+    /** Revealed only to a peer that has proved its identity. */
     DISABLED("account-disabled", "this account is disabled", "the account is disabled"),
-    /** Told only to those who have proved who they are. */
-    EXPIRED("credentials-expired", "the time of this account is over", "the time of this account is over"),
+    /** Revealed only to a peer that has proved its identity. */
+    EXPIRED("credentials-expired", "this account has expired", "the account has expired"),
     CERTIFICATE(
             "not-authorized",
-            "the certificate stands for no account of this domain",
-            "the certificate stands for no account of this domain"),
-    /** The stream ends with it, whether the password would have been right or not. */
+            "the certificate does not identify an account of this domain",
+            "the certificate does not identify an account of this domain"),
+    /** Closes the stream, whether or not the password was correct. */
     TOO_MANY_FAILURES(
             "temporary-auth-failure",
             "too many logins have failed; try again later",
-            "too many logins have failed lately, so nobody looked at the password (trestle.limits.failed-logins)"),
+            "too many recent logins have failed, so the password was not checked " + "(trestle.limits.failed-logins)"),
     TOO_MANY_ANONYMOUS(
             "temporary-auth-failure",
-            "many people have come without an account just now; try again in a moment",
-            "too many have come without an account lately (trestle.limits.anonymous-logins)"),
+            "too many anonymous logins; try again in a moment",
+            "too many recent anonymous logins (trestle.limits.anonymous-logins)"),
 
-    /** What is wrong with it, people and operators are told in the same words. */
+    /** The peer and the operator get the same description of the token's problem. */
     TOKEN("not-allowed", "", "the token was refused"),
 
-    /** TLS is all that is offered, so there is no other mechanism to try. */
+    /** Only STARTTLS is offered, so there is no other mechanism to try. */
     TLS_REQUIRED("encryption-required", "start TLS first", "the client does not start TLS first"),
 
-    /** The client binds itself to another channel or exchange than this one, or was told that the server cannot bind. */
+    /**
+     * The client's channel binding or nonce does not match this exchange, or it was told that the server does not
+     * support channel binding.
+     */
     BINDING("not-authorized"),
     OTHER_IDENTITY("invalid-authzid"),
     MECHANISM("invalid-mechanism"),
     MALFORMED("malformed-request"),
     ENCODING("incorrect-encoding"),
     ABORTED("aborted"),
-    /** This server could not check it now. */
+    /** The server could not check the credentials at this time. */
     UNAVAILABLE("temporary-auth-failure");
 
     private final String condition;
@@ -57,7 +60,7 @@ public enum LoginRefusal {
         this.words = words;
     }
 
-    /** As logs and lists spell it: {@code wrong-password}. */
+    /** Returns the name used in logs and listings, such as {@code wrong-password}. */
     public String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -67,25 +70,25 @@ public enum LoginRefusal {
         return condition;
     }
 
-    /** What the peer is told; empty when that depends on more than the cause. */
+    /** Returns the text for the peer, or an empty string if it depends on more than the reason. */
     public String told() {
         return told;
     }
 
-    /** The cause in words for the operator; empty when what the peer is told says all of it. */
+    /** Returns the description for the operator, or an empty string if the peer's text says everything. */
     public String words() {
         return words;
     }
 
     /**
-     * Whether it is a failed login: a password, a proof or a certificate was judged, or would have been. The others are steps on
-     * the way to a mechanism that works.
+     * Returns whether this is a failed login, in which a password, proof or certificate was or would have been checked.
+     * The other reasons are normal steps in negotiating a mechanism.
      */
     public boolean isFailedLogin() {
         return !words.isEmpty();
     }
 
-    /** Whether somebody may have guessed, so that it counts against the address and the account. */
+    /** Returns whether this may be a password guess, which counts against the address and the account. */
     public boolean isGuess() {
         return this == WRONG_PASSWORD || this == NO_ACCOUNT;
     }

@@ -6,20 +6,20 @@ import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Whom an address counts as, wherever something is limited by address. */
+/** Maps an IP address to the key under which all per-address limits count it. */
 public final class Subscriber {
     private static final int NETWORK_OCTETS = 8;
 
     private Subscriber() {}
 
-    /** A whole IPv6 network of 64 bits is one, because that is what one host can use at will. */
+    /** All addresses of an IPv6 /64 network share one key, because a single host can use any of them. */
     public static String of(InetAddress address) {
         byte[] octets = address.getAddress();
         return HexFormat.of()
                 .formatHex(address instanceof Inet6Address ? Arrays.copyOf(octets, NETWORK_OCTETS) : octets);
     }
 
-    /** The same without the port; one that is not resolved counts as its name. */
+    /** Ignores the port. An unresolved address uses its host name as the key. */
     public static String of(InetSocketAddress peer) {
         InetAddress address = peer.getAddress();
         return address == null ? peer.getHostString() : of(address);

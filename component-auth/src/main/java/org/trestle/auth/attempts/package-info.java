@@ -1,6 +1,6 @@
 /**
- * Decides how often passwords may be guessed: failed logins are counted by address and by account, on each node for itself. Knows
- * all causes for which a login is refused. Imports nothing of ours.
+ * Limits password guessing by counting failed logins per address and per account, separately on each node. Also defines
+ * all reasons for refusing a login. Imports no other Trestle package.
  */
 @NullMarked
 package org.trestle.auth.attempts;

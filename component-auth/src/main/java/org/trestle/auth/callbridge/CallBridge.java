@@ -4,11 +4,14 @@ package org.trestle.auth.callbridge;
  * A call bridge that may connect.
  *
  * @param name lower case, without a domain part
- * @param secret what it proves its identity with
+ * @param secret the shared secret with which it authenticates
  */
 public record CallBridge(String name, Secret secret) {
 
-    /** Of the secret, to compare by eye: the same on every node, whether it has joined the others yet or not. */
+    /**
+     * Returns a short fingerprint of the secret for visual comparison. It is the same on every node, even before the
+     * nodes form a cluster.
+     */
     public String fingerprint() {
         return SecretPrint.of(secret);
     }

@@ -2,7 +2,7 @@ package org.trestle.auth.callbridge;
 
 import org.trestle.auth.Obstacle;
 
-/** A command on call bridges that could not be done; the message says what, why, and what to type next. */
+/** A call bridge command failed. The message says what failed, why, and which command to run next. */
 public final class CallBridgeException extends Exception {
     private static final long serialVersionUID = 1L;
 

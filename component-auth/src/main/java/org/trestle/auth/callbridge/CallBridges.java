@@ -7,50 +7,55 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * The call bridges of the cluster: one name and one secret each, known to all nodes at once. Names have no domain part
- * ({@code cb1}, not {@code cb1.example.com}) and are compared without regard to case. Stages fail with {@link
- * CallBridgeException} or with {@link org.trestle.cluster.api.ClusterUnavailableException}. Any thread.
+ * The cluster's call bridges, each with a name and a secret that all nodes share. Names have no domain part
+ * ({@code cb1}, not {@code cb1.example.com}) and are case-insensitive. Stages fail with {@link CallBridgeException} or
+ * {@link org.trestle.cluster.api.ClusterUnavailableException}. Thread-safe.
  */
 public interface CallBridges {
 
     /**
-     * Checks a handshake (XEP-0114 section 3): {@code digestHex} must be the SHA-1, in hexadecimal digits, of the stream id
-     * followed by the secret. Answers at once from this node's copy of the state.
+     * Checks a handshake (XEP-0114 section 3): {@code digestHex} must be the hexadecimal SHA-1 of the stream ID
+     * followed by the secret. Reads only the local replica and does not block.
      *
      * @param name the call bridge's name without a domain part
      */
     Verdict check(String name, String streamId, String digestHex);
 
-    /** Adds a call bridge with a secret made here; fails when there is one of that name. */
+    /** Adds a call bridge with a generated secret. Fails if the name is taken. */
     CompletionStage<CallBridge> add(String name);
 
-    /** Adds a call bridge with a secret that exists already; the same one again changes nothing, another one fails. */
+    /**
+     * Adds a call bridge with the given secret. If it already exists, this does nothing for the same secret and fails
+     * for a different one.
+     */
     CompletionStage<CallBridge> addSecret(String name, Secret secret);
 
-    /** Gives a call bridge this secret, whether there is one of that name or not; one that is connected has to connect again. */
+    /**
+     * Sets a call bridge's secret, and creates the call bridge if necessary. A connected call bridge must reconnect.
+     */
     CompletionStage<CallBridge> replaceSecret(String name, Secret secret);
 
-    /** Revokes a call bridge; fails when there is none of that name. */
+    /** Deletes a call bridge. Fails if it does not exist. */
     CompletionStage<Void> del(String name);
 
     /**
-     * Lets a call bridge manage accounts (XEP-0133), or no longer; fails when there is none of that name. What is granted goes
-     * with the call bridge.
+     * Grants or revokes a call bridge's permission to manage accounts (XEP-0133). Fails if it does not exist. The grant
+     * is deleted with the call bridge.
      */
     CompletionStage<Void> grant(String name, boolean granted);
 
     /** Whether the call bridge of this name may manage accounts. */
     boolean isGranted(String name);
 
-    /** All of them, ordered by name. */
+    /** Returns all call bridges, ordered by name. */
     List<CallBridge> list();
 
     @Nullable
     CallBridge find(String name);
 
     /**
-     * Tells the name of each call bridge that was deleted, or whose secret was replaced, so that its connections can be
-     * closed; called on the thread that applies the log, and must not block.
+     * Passes the name of each call bridge that was deleted or got a new secret to the listener, so that its connections
+     * can be closed. The listener runs on the apply thread and must not block.
      */
     Subscription onRevoked(Consumer<String> listener);
 }

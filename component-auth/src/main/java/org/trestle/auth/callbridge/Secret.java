@@ -2,10 +2,10 @@ package org.trestle.auth.callbridge;
 
 import java.security.SecureRandom;
 
-/** A call bridge's secret. Its text is only to be had by {@link #reveal()}: nothing prints it by accident. */
+/** A call bridge's secret. Only {@link #reveal()} exposes its text, so it cannot be printed by accident. */
 public final class Secret {
 
-    /** The most characters of a secret. */
+    /** Maximum length of a secret in characters. */
     public static final int LIMIT = 256;
 
     private static final int RANDOM_PART = 16;
@@ -18,7 +18,10 @@ public final class Secret {
         this.text = text;
     }
 
-    /** Takes an existing secret: 1 to {@value #LIMIT} visible characters without spaces at the ends. */
+    /**
+     * Wraps an existing secret, which must have 1 to {@value #LIMIT} visible characters and no leading or trailing
+     * space.
+     */
     public static Secret of(String text) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("the secret is empty");
@@ -36,7 +39,7 @@ public final class Secret {
         return new Secret(text);
     }
 
-    /** Makes a secret in the shape that operators know: 16 letters and digits, then {@code Ab1}. */
+    /** Generates a secret in the format that operators know: 16 letters and digits, followed by {@code Ab1}. */
     public static Secret random(SecureRandom random) {
         StringBuilder text = new StringBuilder(RANDOM_PART + COMPLEXITY_PART.length());
         for (int i = 0; i < RANDOM_PART; i++) {
@@ -45,7 +48,7 @@ public final class Secret {
         return new Secret(text.append(COMPLEXITY_PART).toString());
     }
 
-    /** The secret itself: for the console when asked to show it, and for nothing else. */
+    /** Returns the secret's text. Display it only when an operator explicitly asks for it. */
     public String reveal() {
         return text;
     }

@@ -9,8 +9,9 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * Fingerprints of secrets, to compare by eye: 16 bits that depend on the secret alone, so that lists can be compared before
- * nodes are one cluster. They are made slowly, so that one in a log is of little help to whoever guesses secrets. Any thread.
+ * Computes fingerprints of secrets for visual comparison. A fingerprint has 16 bits and depends only on the secret, so
+ * listings can be compared before the nodes form a cluster. The hash is deliberately slow, so that a logged fingerprint
+ * is of little use for guessing the secret. Thread-safe.
  */
 final class SecretPrint {
     private static final byte[] SALT = "trestle call bridge fingerprint 1".getBytes(StandardCharsets.US_ASCII);

@@ -24,10 +24,13 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
-/** The call bridges in the replicated table {@code callbridges}: key = name, value = the secret. */
+/** Stores call bridges in the replicated table {@code callbridges}, which maps a name to its secret. */
 public final class TableCallBridges implements CallBridges {
 
-    /** The most call bridges of a cluster: a refused handshake tries the secrets of all of them. */
+    /**
+     * Maximum number of call bridges in a cluster. It is bounded because a refused handshake is tested against every
+     * secret.
+     */
     public static final int LIMIT = 1000;
 
     private static final Logger LOG = LoggerFactory.getLogger(TableCallBridges.class);
@@ -198,7 +201,7 @@ public final class TableCallBridges implements CallBridges {
 
     private @Nullable CallBridge ownerOf(String streamId, byte[] digest) {
         CallBridge owner = null;
-        for (CallBridge bridge : list()) { // all of them, so that the time does not tell which one it was
+        for (CallBridge bridge : list()) { // tests all of them, so that timing does not reveal which one matched
             if (MessageDigest.isEqual(handshake(streamId, bridge.secret()), digest)) {
                 owner = bridge;
             }
@@ -241,7 +244,7 @@ public final class TableCallBridges implements CallBridges {
         }
     }
 
-    /** The octets, or none when the text is not 40 hexadecimal digits: that equals no digest. */
+    /** Parses a digest. Returns an empty array, which matches no digest, unless the text has 40 hexadecimal digits. */
     private static byte[] digest(String hex) {
         String text = hex.strip();
         if (text.length() != SHA1_HEX_DIGITS || !text.chars().allMatch(HexFormat::isHexDigit)) {

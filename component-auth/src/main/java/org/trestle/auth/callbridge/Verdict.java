@@ -2,19 +2,21 @@ package org.trestle.auth.callbridge;
 
 import org.jspecify.annotations.Nullable;
 
-/** What became of a handshake. The peer of a refused one reads only {@code not-authorized}; the words are for the log. */
+/**
+ * The result of a component handshake. A refused peer sees only {@code not-authorized}; the details are for the log.
+ */
 public sealed interface Verdict {
 
-    /** The name as the peer gave it, cut to a length that a log can bear. */
+    /** Returns the name that the peer gave, truncated for logging. */
     String name();
 
-    /** What became of it in one word: {@code wrong-secret}. */
+    /** Returns the result as a keyword, such as {@code wrong-secret}. */
     String word();
 
-    /** A sentence or two for the operator's log; never a secret. */
+    /** Returns a short explanation for the operator's log. It never contains a secret. */
     String words();
 
-    /** It is that call bridge. */
+    /** The peer has authenticated as this call bridge. */
     record Accepted(String name) implements Verdict {
         @Override
         public String word() {
@@ -28,9 +30,9 @@ public sealed interface Verdict {
     }
 
     /**
-     * There is no call bridge of that name.
+     * No call bridge has that name.
      *
-     * @param ownerOfThatSecret the call bridge whose secret it was, or null when it is nobody's
+     * @param ownerOfThatSecret the call bridge whose secret was presented, or null if it matches none
      */
     record Unknown(String name, @Nullable String ownerOfThatSecret) implements Verdict {
         @Override
@@ -49,11 +51,11 @@ public sealed interface Verdict {
     }
 
     /**
-     * The name is known, the secret is not its own.
+     * The name is known, but the secret is wrong.
      *
-     * @param fingerprint of the secret that was expected
-     * @param ownerOfThatSecret the call bridge whose secret was presented, or null when it is nobody's
-     * @param presented fingerprint of what was presented, known only when it is somebody's
+     * @param fingerprint the fingerprint of the expected secret
+     * @param ownerOfThatSecret the call bridge whose secret was presented, or null if it matches none
+     * @param presented the fingerprint of the presented secret, known only if it matches a call bridge
      */
     record WrongSecret(
             String name,

@@ -1,6 +1,6 @@
 /**
- * Decides which call bridge a component connection is (XEP-0114), keeps their secrets in the replicated state, and says in
- * words what was wrong with a refused one. Imports {@code auth.keys} and {@code cluster.api}.
+ * Authenticates component connections as call bridges (XEP-0114), stores their secrets in the replicated state, and
+ * explains refused handshakes. Imports {@code auth.keys} and {@code cluster.api}.
  */
 @NullMarked
 package org.trestle.auth.callbridge;

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.prep.Prepared;
 
 /**
- * The certificates that clients may log in with (XEP-0178): those that lead to one of the authorities. Lists of revoked
- * certificates are not asked for. Any thread.
+ * Validates client certificates for login (XEP-0178). A certificate must chain to one of the configured CAs. Revocation
+ * lists are not checked. Thread-safe.
  */
 public final class ClientCertificates {
 
-    /** No certificate is good for anything. */
+    /** Accepts no certificate. */
     public static final ClientCertificates NONE = new ClientCertificates(List.of(), List.of(), Instant::now);
 
     private static final String CLIENT_USE = "1.3.6.1.5.5.7.3.2";
@@ -42,7 +42,7 @@ public final class ClientCertificates {
     private final List<NameSource> names;
     private final Supplier<Instant> clock;
 
-    /** @param names where Jids are looked for; the first of them that a certificate has counts, and the others do not */
+    /** @param names the fields to search for JIDs; only the first one that a certificate has is used */
     public ClientCertificates(List<X509Certificate> authorities, List<NameSource> names, Supplier<Instant> clock) {
         this.anchors = authorities.stream()
                 .map(authority -> new TrustAnchor(authority, null))
@@ -52,9 +52,10 @@ public final class ClientCertificates {
     }
 
     /**
-     * The accounts of a domain that a certificate stands for, bare Jids, each once; none when it leads to no authority.
+     * Returns the distinct bare JIDs in the domain that a certificate identifies, or none if it does not chain to a
+     * trusted CA.
      *
-     * @param chain the certificate, then those that came with it; empty for none
+     * @param chain the client's certificate, followed by those sent with it; empty if there is none
      */
     public List<String> accounts(List<X509Certificate> chain, String domain) {
         if (chain.isEmpty()
@@ -76,7 +77,7 @@ public final class ClientCertificates {
         return List.of();
     }
 
-    /** RFC 6120 section 13.7.1.3: a certificate that says what it is for says this too. */
+    /** RFC 6120 section 13.7.1.3: a certificate with an extended key usage must allow client authentication. */
     private static boolean isForClients(X509Certificate certificate) {
         try {
             List<String> uses = certificate.getExtendedKeyUsage();
@@ -86,7 +87,7 @@ public final class ClientCertificates {
         }
     }
 
-    /** When the first of the certificates expires that lead from this one to an authority; null when none do. */
+    /** Returns the earliest expiry on the certification path to a trusted CA, or null if there is no path. */
     public @Nullable Instant until(List<X509Certificate> chain) {
         return path(chain).stream()
                 .map(certificate -> certificate.getNotAfter().toInstant())
@@ -94,7 +95,7 @@ public final class ClientCertificates {
                 .orElse(null);
     }
 
-    /** From the certificate to an authority, which is not in it; empty when there is no way. */
+    /** Builds the certification path, excluding the CA. The result is empty if there is no path. */
     private List<X509Certificate> path(List<X509Certificate> chain) {
         if (chain.isEmpty() || anchors.isEmpty()) {
             return List.of();

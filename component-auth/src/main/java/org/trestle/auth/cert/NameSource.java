@@ -1,13 +1,13 @@
 package org.trestle.auth.cert;
 
-/** Where a certificate may name a Jid. */
+/** A certificate field that may contain a JID. */
 public enum NameSource {
-    /** The Jid itself, as {@code id-on-xmppAddr} (RFC 6120 section 13.7.1.4). */
+    /** The JID itself, as {@code id-on-xmppAddr} (RFC 6120 section 13.7.1.4). */
     XMPP_ADDR,
-    /** An address of electronic mail that is a bare Jid too. */
+    /** An email address that is also a bare JID. */
     EMAIL,
     /** A DNS name: the first label is the local part, what follows is the domain. */
     DNS,
-    /** The common name of the subject: a bare Jid, or the local part only. */
+    /** The subject's common name, which is a bare JID or only the local part. */
     COMMON_NAME
 }

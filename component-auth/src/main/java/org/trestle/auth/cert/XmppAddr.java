@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the DER of an {@code otherName} (RFC 5280 section 4.2.1.6): a sequence of an object identifier and, tagged, its value;
- * here {@code id-on-xmppAddr} and a UTF8String.
+ * Parses the DER encoding of an {@code otherName} (RFC 5280 section 4.2.1.6), which is a sequence of an object
+ * identifier and a tagged value. Here these are {@code id-on-xmppAddr} and a UTF8String.
  */
 final class XmppAddr {
     private static final int SEQUENCE = 0x30;
@@ -21,10 +21,10 @@ final class XmppAddr {
 
     private XmppAddr() {}
 
-    /** The text, or null when it is another kind of name, or damaged. */
+    /** Returns the address, or null if the name is of another type or malformed. */
     static @Nullable String read(byte[] otherName) {
         ByteBuffer whole = ByteBuffer.wrap(otherName);
-        // Java hands the sequence over under the tag of a general name, [0], or under its own.
+        // The JDK returns the sequence either with the general name tag [0] or with its own tag.
         ByteBuffer sequence = content(whole, SEQUENCE);
         if (sequence == null) {
             whole.rewind();
@@ -35,7 +35,7 @@ final class XmppAddr {
             return null;
         }
         ByteBuffer value = content(sequence, VALUE);
-        // Some Java versions leave the tag of the value out, others double it.
+        // Some JDK versions omit the value's tag, and others repeat it.
         ByteBuffer inner = value == null ? sequence : value;
         ByteBuffer again =
                 inner.hasRemaining() && (inner.get(inner.position()) & 0xff) == VALUE ? content(inner, VALUE) : inner;
@@ -43,7 +43,7 @@ final class XmppAddr {
         return text == null ? null : utf8(text);
     }
 
-    /** What is inside the next element when it has this tag; null, with nothing read, when not. */
+    /** Returns the content of the next element if it has this tag. Otherwise returns null without consuming it. */
     private static @Nullable ByteBuffer content(ByteBuffer in, int tag) {
         if (in.remaining() < 2 || (in.get(in.position()) & 0xff) != tag) {
             return null;

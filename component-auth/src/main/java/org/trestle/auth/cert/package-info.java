@@ -1,6 +1,6 @@
 /**
- * Decides whom a client's certificate stands for: whether it leads to an authority that the operator trusts, and which Jids it
- * names. Imports {@code auth.prep}.
+ * Maps a client certificate to accounts: checks that it chains to a CA that the operator trusts, and extracts its JIDs.
+ * Imports {@code auth.prep}.
  */
 @NullMarked
 package org.trestle.auth.cert;

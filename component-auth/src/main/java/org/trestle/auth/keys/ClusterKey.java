@@ -10,11 +10,11 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * A random key that all nodes of one cluster share, and that is never shown. Whoever does not know it can neither compute
- * a fingerprint from a guessed secret nor tell a decoy from a real account's salt. Any thread.
+ * A random key that all nodes of a cluster share and that is never displayed. Without it, an attacker can neither
+ * compute a fingerprint from a guessed secret nor distinguish a decoy salt from a real one. Thread-safe.
  */
 public final class ClusterKey {
-    /** With a dot, because a node that joins a cluster may drop its own. */
+    /** The leading dot allows a joining node to discard its own copy of the table. */
     private static final String TABLE = ".auth";
 
     private static final String ROW = "key";
@@ -33,7 +33,10 @@ public final class ClusterKey {
         random.nextBytes(interim);
     }
 
-    /** Completes when the cluster has its key; makes it when it has none. Two nodes that do so at once get the same. */
+    /**
+     * Creates the key if the cluster has none, and completes when it exists. Concurrent calls on two nodes result in
+     * the same key.
+     */
     public CompletionStage<Void> ensure() {
         if (tables.get(TABLE, ROW) != null) {
             return CompletableFuture.completedFuture(null);
@@ -45,8 +48,8 @@ public final class ClusterKey {
     }
 
     /**
-     * 32 octets that depend on the cluster's key, the purpose and the input. While the cluster has no key yet, a key of
-     * this process stands in, and making the real one is begun.
+     * Derives 32 bytes from the cluster key, the purpose and the input. If the cluster has no key yet, this starts
+     * creating it and uses a temporary key of this process.
      */
     public byte[] derive(String purpose, String input) {
         Row row = tables.get(TABLE, ROW);

@@ -4,11 +4,11 @@ import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** HMAC (RFC 2104) by the name that the Java platform gives it. */
+/** Computes an HMAC (RFC 2104), given its JCA algorithm name. */
 public final class Hmac {
     private Hmac() {}
 
-    /** The HMAC of all {@code parts}, one after the other. */
+    /** Returns the HMAC of the concatenated {@code parts}. */
     public static byte[] of(String algorithm, byte[] key, byte[]... parts) {
         try {
             Mac mac = Mac.getInstance(algorithm);

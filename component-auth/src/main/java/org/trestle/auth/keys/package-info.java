@@ -1,6 +1,6 @@
 /**
- * Decides how the cluster's own random key is made and what is derived from it: fingerprints and decoys that are the same
- * on every node. Imports {@code cluster.api}.
+ * Creates the cluster's random key and derives values from it that are the same on every node, such as fingerprints and
+ * decoys. Imports {@code cluster.api}.
  */
 @NullMarked
 package org.trestle.auth.keys;

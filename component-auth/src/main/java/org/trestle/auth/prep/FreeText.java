@@ -3,16 +3,17 @@ package org.trestle.auth.prep;
 import java.text.Normalizer;
 
 /**
- * What people choose freely: resources, nicknames in rooms, passwords. Prepared as OpaqueString (RFC 8265 section 4.2), but
- * with every character that can be seen or shapes others: joiners, variation selectors, marks for direction, and letters that
- * are newer than this program are in the names of people, and other servers take them.
+ * Prepares free-form text: resources, room nicknames and passwords. It follows OpaqueString (RFC 8265 section 4.2), but
+ * allows every character that is visible or affects others. Joiners, variation selectors, direction marks and newly
+ * assigned letters occur in people's names, and other servers accept them.
  */
 public final class FreeText {
     private FreeText() {}
 
     /**
-     * The one form of a text: each odd blank as a space, characters composed. Throws {@link IllegalArgumentException} when there
-     * is a control character, the end of a line, or half a character in it; the message does not repeat the text.
+     * Returns the canonical form, with all space characters mapped to U+0020 and composed to NFC. Throws
+     * {@link IllegalArgumentException} for a control character, a line break or an unpaired surrogate. The message does
+     * not quote the text.
      */
     public static String enforced(String text) {
         StringBuilder spaced = new StringBuilder(text.length());
@@ -24,14 +25,14 @@ public final class FreeText {
         return switch (Character.getType(point)) {
             case Character.SPACE_SEPARATOR -> ' ';
             case Character.CONTROL, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR, Character.SURROGATE ->
-                throw new IllegalArgumentException("it has a control character, a line's end or half a character");
+                throw new IllegalArgumentException("it has a control character, a line break or an unpaired surrogate");
             default -> point;
         };
     }
 
     /**
-     * In normalization form C. Characters that Unicode 13 lacks stay as they are, and part the text like any letter: that is
-     * what the oldest Java does, so all nodes come to the same.
+     * Normalizes to NFC. Characters that are not in Unicode 13 are left unchanged and act as boundaries, like any
+     * letter. The oldest supported Java behaves that way, so all nodes get the same result.
      */
     private static String composed(String text) {
         if (text.codePoints().allMatch(Unicode13::has)) {

@@ -5,12 +5,12 @@ import java.util.Locale;
 import rocks.xmpp.precis.PrecisProfiles;
 
 /**
- * Prepares text that a person typed for storage and comparison. Every method throws {@link IllegalArgumentException} with
- * a reason in words when the text is not valid; the reason never repeats a password.
+ * Prepares user input for storage and comparison. Every method throws {@link IllegalArgumentException} with an
+ * explanation if the text is invalid. The explanation never quotes a password.
  */
 public final class Prepared {
 
-    /** The most octets of a local part, a domain, or a password (RFC 7622 section 3.1). */
+    /** Maximum size of a local part, a domain or a password (RFC 7622 section 3.1). */
     public static final int LIMIT_OCTETS = 1023;
 
     private static final int LIMIT_LABEL = 63;
@@ -18,13 +18,15 @@ public final class Prepared {
 
     private Prepared() {}
 
-    /** The local part of a Jid: UsernameCaseMapped, less eight characters (RFC 7622 section 3.3). */
+    /**
+     * Prepares the local part of a JID: UsernameCaseMapped, with eight more characters excluded (RFC 7622 section 3.3).
+     */
     public static String username(String text) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("the user name is empty");
         }
         String prepared = isPlainAscii(text) ? text.toLowerCase(Locale.ROOT) : caseMapped(text);
-        requireNoStructure(prepared); // after mapping: a full-width @ has become an @
+        requireNoStructure(prepared); // checked after mapping, which turns a full-width @ into @
         return limited(prepared, "user name");
     }
 
@@ -36,7 +38,7 @@ public final class Prepared {
         }
     }
 
-    /** A password: {@link FreeText}. */
+    /** Prepares a password as {@link FreeText}. */
     public static String password(String text) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("the password is empty");
@@ -48,7 +50,10 @@ public final class Prepared {
         }
     }
 
-    /** The domain of an account's Jid (RFC 7622 section 3.2): Unicode labels in lower case; never an IPv6 address. */
+    /**
+     * Prepares the domain of an account's JID (RFC 7622 section 3.2) as lower-case Unicode labels. IPv6 addresses are
+     * rejected.
+     */
     public static String domain(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
         String prepared = isPlainAscii(name) && !name.toLowerCase(Locale.ROOT).contains("xn--")
@@ -64,19 +69,20 @@ public final class Prepared {
         return limited(prepared, "domain");
     }
 
-    /** A bare Jid, {@code user@domain}, without a resource. */
+    /** Prepares a bare JID, {@code user@domain}, without a resource. */
     public static String bareJid(String text) {
         int at = text.indexOf('@');
         if (at < 0) {
-            throw new IllegalArgumentException("a Jid of a user is user@domain, not \"" + shortened(text) + "\"");
+            throw new IllegalArgumentException(
+                    "a user's JID has the form user@domain, not \"" + shortened(text) + "\"");
         }
         if (text.indexOf('/') >= 0) {
-            throw new IllegalArgumentException("a Jid of an account has no resource: drop everything from the / on");
+            throw new IllegalArgumentException("an account's JID has no resource: drop everything from the / on");
         }
         return username(text.substring(0, at)) + "@" + domain(text.substring(at + 1));
     }
 
-    /** Whether a text from outside is that bare Jid, which is normalised. */
+    /** Returns whether untrusted text prepares to the given normalised bare JID. */
     public static boolean isBareJid(String text, String jid) {
         try {
             return bareJid(text).equals(jid);
@@ -85,7 +91,7 @@ public final class Prepared {
         }
     }
 
-    /** Text from outside, cut to what a message or a log line can bear and without control characters. */
+    /** Truncates untrusted text and replaces its control characters, for use in a message or a log line. */
     public static String shortened(String text) {
         String visible = text.length() <= 64 ? text : text.substring(0, 64) + "...";
         return visible.replaceAll("\\p{C}", "?");
@@ -115,7 +121,7 @@ public final class Prepared {
         String prepared;
         try {
             prepared = PrecisProfiles.USERNAME_CASE_MAPPED.enforce(username);
-        } catch (IllegalArgumentException notValid) { // says it in other words than we do
+        } catch (IllegalArgumentException notValid) { // replace the library's message with ours
             throw new IllegalArgumentException("the user name contains a character that is not allowed in it");
         }
         if (!prepared.codePoints().allMatch(Unicode13::has)) {

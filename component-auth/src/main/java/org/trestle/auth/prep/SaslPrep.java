@@ -3,9 +3,9 @@ package org.trestle.auth.prep;
 import java.text.Normalizer;
 
 /**
- * Passwords as clients prepare them by the letter of RFC 5802: SASLprep (RFC 4013), which turns characters with a compatibility
- * form into that (2 for a raised 2, mu for micro, two letters for a trademark sign) and drops joiners. It forbids what is newer than
- * Unicode 3.2, but clients send it all the same, so nothing is refused here.
+ * Prepares passwords like clients that follow RFC 5802 literally, with SASLprep (RFC 4013). It applies compatibility
+ * mappings (superscript two to 2, the micro sign to mu, the trademark sign to two letters) and drops joiners. SASLprep
+ * forbids characters newer than Unicode 3.2, but clients send them anyway, so nothing is rejected here.
  */
 public final class SaslPrep {
     /** Table B.1 of RFC 3454. */
@@ -14,7 +14,9 @@ public final class SaslPrep {
 
     private SaslPrep() {}
 
-    /** The form of a password that {@link Prepared#password} has prepared; mostly the same text. */
+    /**
+     * Returns the SASLprep form of a password that {@link Prepared#password} has prepared. It is usually the same text.
+     */
     public static String of(String password) {
         if (password.chars().allMatch(character -> character < 0x80)) {
             return password;

@@ -7,13 +7,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The characters that Java 17 knows, the oldest that a node runs on. Newer versions know more of them, and what they compose or
- * allow differently must not make two texts of one name on two nodes.
+ * The characters known to Java 17, the oldest supported runtime. Newer runtimes know more characters, and that must not
+ * make two nodes normalize one name differently.
  */
 final class Unicode13 {
     private static final String MISSING = "not-in-unicode-13.txt";
 
-    /** Where the characters begin that it lacks, and where they end, in turns. */
+    /** The alternating start and end code points of the ranges that Unicode 13 lacks. */
     private static final int[] BOUNDS = read();
 
     private Unicode13() {}

@@ -4,9 +4,9 @@ import java.net.IDN;
 import rocks.xmpp.precis.PrecisProfiles;
 
 /**
- * Domains with letters beyond ASCII. The Java platform knows IDNA2003, which takes the sharp s for two letters, the final sigma for
- * another one, and no notice of joiners: the same text is somebody else's domain there. Such domains are served by their
- * form in ASCII; all others mean the same in IDNA2008.
+ * Prepares internationalized domain names. The JDK implements IDNA2003, which maps the sharp s to two letters, maps the
+ * final sigma to another letter, and ignores joiners, so such a name would denote a different domain. These domains
+ * must be given in their ASCII form. All others mean the same in IDNA2008.
  */
 public final class UnicodeDomain {
     /** RFC 5894 section 7.2, and the capital sharp s. */
@@ -15,8 +15,8 @@ public final class UnicodeDomain {
     private UnicodeDomain() {}
 
     /**
-     * The labels in lower case and in Unicode. Throws {@link IllegalArgumentException} with a reason in words, which begins with
-     * "it".
+     * Returns the domain as lower-case Unicode labels. Throws {@link IllegalArgumentException} with an explanation that
+     * starts with "it".
      */
     public static String of(String domain) {
         if (domain.chars().anyMatch(letter -> DEVIATIONS.indexOf(letter) >= 0)) {
@@ -25,7 +25,7 @@ public final class UnicodeDomain {
         }
         try {
             String unicode = IDN.toUnicode(PrecisProfiles.IDN.enforce(domain));
-            // Both ways, because the way to Unicode alone lets through what no host can be called.
+            // Convert in both directions, because toUnicode alone accepts invalid host names.
             IDN.toASCII(unicode, IDN.USE_STD3_ASCII_RULES);
             return unicode;
         } catch (IllegalArgumentException notIdna) {

@@ -1,6 +1,6 @@
 /**
- * Decides which user names, passwords and bare Jids are valid and what their one canonical text is (RFC 7622, RFC 8265).
- * Imports nothing of ours.
+ * Validates user names, passwords and bare JIDs, and converts them to canonical form (RFC 7622, RFC 8265). Imports no
+ * other Trestle package.
  */
 @NullMarked
 package org.trestle.auth.prep;

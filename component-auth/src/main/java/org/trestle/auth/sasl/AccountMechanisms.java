@@ -18,8 +18,8 @@ import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramServer;
 
 /**
- * The mechanisms that check a person's account: EXTERNAL, SCRAM with and without channel binding, and PLAIN; and ANONYMOUS for
- * those who need none.
+ * The SASL mechanisms for user accounts: EXTERNAL, SCRAM with and without channel binding, and PLAIN. Also offers
+ * ANONYMOUS where no account is required.
  */
 public final class AccountMechanisms implements SaslMechanisms {
     private static final String EXTERNAL = "EXTERNAL";
@@ -30,11 +30,11 @@ public final class AccountMechanisms implements SaslMechanisms {
             List.of(ScramHash.SHA_512, ScramHash.SHA_256, ScramHash.SHA_1);
 
     /**
-     * What passwords are checked against.
+     * The dependencies for checking passwords.
      *
-     * @param credentials the keys of accounts
-     * @param derivation makes keys of passwords
-     * @param clusterKey makes keys for accounts that do not exist, the same on each node
+     * @param credentials the accounts' keys
+     * @param derivation derives keys from passwords
+     * @param clusterKey derives decoy keys for nonexistent accounts, identically on every node
      */
     public record Keys(Credentials credentials, KeyDerivation derivation, ClusterKey clusterKey) {}
 
@@ -47,10 +47,10 @@ public final class AccountMechanisms implements SaslMechanisms {
     private final Anonymous anonymous;
 
     /**
-     * Who needs no account.
+     * The settings for anonymous login.
      *
-     * @param domains whether people log in to this domain without one
-     * @param logins how many may do so
+     * @param domains tests whether a domain allows it
+     * @param logins the rate limiter
      */
     public record Anonymous(Predicate<String> domains, AnonymousLogins logins) {}
 

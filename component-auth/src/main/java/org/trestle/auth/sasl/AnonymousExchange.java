@@ -8,7 +8,7 @@ import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.auth.attempts.AnonymousLogins;
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** ANONYMOUS (RFC 4505): whoever comes gets a name; what the client says of itself is not kept. */
+/** ANONYMOUS (RFC 4505). Every client gets a generated name, and its trace information is discarded. */
 final class AnonymousExchange implements SaslExchange {
     private final AnonymousLogins logins;
     private final @Nullable InetAddress peer;

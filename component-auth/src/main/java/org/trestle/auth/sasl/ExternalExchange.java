@@ -20,8 +20,8 @@ final class ExternalExchange implements SaslExchange {
     private boolean over;
 
     /**
-     * @param accounts that the certificate stands for, bare Jids of the stream's domain; at least one
-     * @param until when the certificate expires, null when that is not known
+     * @param accounts the bare JIDs in the stream's domain that the certificate identifies; at least one
+     * @param until when the certificate expires, or null if unknown
      */
     ExternalExchange(List<String> accounts, Credentials credentials, @Nullable Instant until) {
         this.accounts = accounts;
@@ -47,7 +47,7 @@ final class ExternalExchange implements SaslExchange {
         if (response.length > 0) {
             String wanted = jid(response);
             if (wanted == null || !accounts.contains(wanted)) {
-                return failure(LoginRefusal.OTHER_IDENTITY, "the certificate does not stand for that account");
+                return failure(LoginRefusal.OTHER_IDENTITY, "the certificate does not identify that account");
             }
             existing = existing.stream().filter(wanted::equals).toList();
         }
@@ -56,7 +56,9 @@ final class ExternalExchange implements SaslExchange {
             return barred != null ? barred : failure(LoginRefusal.CERTIFICATE, LoginRefusal.CERTIFICATE.told());
         }
         if (existing.size() > 1) {
-            return failure(LoginRefusal.OTHER_IDENTITY, "the certificate stands for several accounts; say for which");
+            return failure(
+                    LoginRefusal.OTHER_IDENTITY,
+                    "the certificate identifies several accounts; specify one as the authorization identity");
         }
         String jid = existing.get(0);
         return new SaslStep.Success(new byte[0], jid.substring(0, jid.indexOf('@')), until);

@@ -37,7 +37,7 @@ final class PlainExchange implements SaslExchange {
         }
         over = true;
         PlainMessage message = PlainMessage.parse(response);
-        return message == null ? failed(LoginRefusal.MALFORMED, "that is no message of PLAIN") : verify(message);
+        return message == null ? failed(LoginRefusal.MALFORMED, "malformed PLAIN message") : verify(message);
     }
 
     private CompletionStage<SaslStep> verify(PlainMessage message) {
@@ -51,7 +51,7 @@ final class PlainExchange implements SaslExchange {
         }
         String jid = account(username);
         if (!message.authzid().isEmpty() && !Prepared.isBareJid(message.authzid(), jid)) {
-            return failed(LoginRefusal.OTHER_IDENTITY, "this server lets nobody act as somebody else");
+            return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
         if (!attempt.take(jid)) {
             return CompletableFuture.completedFuture(SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid));

@@ -14,7 +14,7 @@ record PlainMessage(String authzid, String username, String password) {
 
     private static final int LIMIT_OCTETS = 4096;
 
-    /** Reads a message; null when it is not in the grammar. */
+    /** Parses a message. Returns null if it is malformed. */
     static @Nullable PlainMessage parse(byte[] message) {
         if (message.length > LIMIT_OCTETS) {
             return null;

@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ChannelBindings;
 
 /**
- * What an exchange may know of the channel it runs on.
+ * The properties of the connection on which a SASL exchange runs.
  *
- * @param secured whether TLS protects the channel
- * @param plainAllowed whether PLAIN is allowed without TLS (loopback, when so configured)
- * @param bindings what ties a login to this channel; {@link ChannelBindings#NONE} without TLS
- * @param certificates the peer's certificate, then those it sent along; TLS has proved that it has the key of the first,
- *     and nothing more; empty when it sent none
- * @param peer where the peer is, null when it is on no network
- * @param token what the peer's URL gives as one, or empty
+ * @param secured whether TLS protects it
+ * @param plainAllowed whether PLAIN is allowed without TLS (on loopback, if configured)
+ * @param bindings its channel bindings; {@link ChannelBindings#NONE} without TLS
+ * @param certificates the peer's certificate chain, or empty; TLS has proved only that the peer has the key of the
+ *     first certificate
+ * @param peer the peer's address, or null if it is not connected over a network
+ * @param token the token from the peer's URL, or empty
  */
 public record SaslChannel(
         boolean secured,
@@ -25,7 +25,7 @@ public record SaslChannel(
         @Nullable InetAddress peer,
         String token) {
 
-    /** Without a URL. */
+    /** Creates a channel without a URL token. */
     public SaslChannel(
             boolean secured,
             boolean plainAllowed,

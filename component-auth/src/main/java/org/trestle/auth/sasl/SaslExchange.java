@@ -3,20 +3,20 @@ package org.trestle.auth.sasl;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One attempt of one client. Calls come one after the other: the next response only after the stage of the one before is
- * complete. The stage never fails and may complete on a thread that is not the caller's.
+ * One authentication attempt of one client. Calls are sequential: the next response may be passed only after the
+ * previous stage has completed. A stage never fails and may complete on another thread.
  */
 @FunctionalInterface
 public interface SaslExchange {
 
     /**
-     * Takes the client's next response, decoded from base64.
+     * Handles the client's next response, already decoded from base64.
      *
-     * @param response the first call carries the initial response, empty when there was none (or {@code =})
+     * @param response in the first call, the initial response, which is empty if it was missing or {@code =}
      */
     CompletionStage<SaslStep> respond(byte[] response);
 
-    /** Begins without an initial response, for mechanisms to which that is not the same as an empty one. */
+    /** Starts without an initial response, for mechanisms that distinguish this from an empty one. */
     default CompletionStage<SaslStep> begin() {
         return respond(new byte[0]);
     }

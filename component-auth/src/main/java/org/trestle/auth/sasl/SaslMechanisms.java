@@ -2,13 +2,13 @@ package org.trestle.auth.sasl;
 
 import org.jspecify.annotations.Nullable;
 
-/** The SASL mechanisms of this server (RFC 6120 section 6.3). Any thread. */
+/** The SASL mechanisms of this server (RFC 6120 section 6.3). Thread-safe. */
 public interface SaslMechanisms {
 
     /**
-     * What to offer.
+     * Returns the mechanisms to offer.
      *
-     * @param domain the domain of the stream, normalised; empty for accounts without XMPP, which PLAIN alone lets in
+     * @param domain the stream's normalised domain; empty for management accounts, which can use only PLAIN
      */
     SaslOffer offer(String domain, SaslChannel channel);
 

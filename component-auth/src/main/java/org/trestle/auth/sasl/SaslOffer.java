@@ -3,11 +3,11 @@ package org.trestle.auth.sasl;
 import java.util.List;
 
 /**
- * What one stream was offered. It is made once for each stream header, because a client may choose only from what it was
- * told, and SCRAM tells it a hash of that (XEP-0474).
+ * The mechanisms offered on one stream. The offer is computed once per stream header, because a client may choose only
+ * from that list, and SCRAM sends it a hash of the list (XEP-0474).
  *
- * @param domain of the stream, normalised; accounts are looked up in it
- * @param certified the accounts of the domain that the peer's certificate stands for, bare Jids
+ * @param domain the stream's normalised domain, in which accounts are looked up
+ * @param certified the bare JIDs in that domain that the peer's certificate identifies
  * @param mechanisms strongest first; never empty on a secured channel
  */
 public record SaslOffer(String domain, SaslChannel channel, List<String> certified, List<String> mechanisms) {

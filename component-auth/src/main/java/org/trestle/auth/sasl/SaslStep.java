@@ -4,49 +4,49 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** What the server answers to a client's response. */
+/** The server's reply to a client's response. */
 public sealed interface SaslStep {
 
-    /** Goes on: {@code data}, not yet in base64, is the server's challenge; it may be empty. */
+    /** The exchange continues. {@code data} is the server's challenge before base64 encoding, and may be empty. */
     record Challenge(byte[] data) implements SaslStep {}
 
     /**
-     * The client is who it says.
+     * The client has authenticated.
      *
-     * @param data additional data with success (RFC 6120 section 6.4.6), empty for none
-     * @param username the local part of the account, normalised
-     * @param until when what it has proved this with expires; null when it does not
-     * @param byToken whether the token of its URL says who it is
+     * @param data additional data with success (RFC 6120 section 6.4.6), or empty
+     * @param username the account's normalised local part
+     * @param until when the credential expires, or null if it does not
+     * @param byToken whether the token in its URL authenticated it
      */
     record Success(byte[] data, String username, @Nullable Instant until, boolean byToken) implements SaslStep {
 
-        /** Without a token. */
+        /** Creates a success without a token. */
         public Success(byte[] data, String username, @Nullable Instant until) {
             this(data, username, until, false);
         }
 
-        /** With something that does not expire by itself. */
+        /** Creates a success with a credential that does not expire. */
         public Success(byte[] data, String username) {
             this(data, username, null);
         }
     }
 
     /**
-     * The attempt is over.
+     * The attempt has failed.
      *
-     * @param cause the true one, for the operator; the peer is told its condition
-     * @param text words for the peer, which never tell whether the account exists
-     * @param account the bare Jid that the peer wanted to be, as far as it had said so; there need be no such account
+     * @param cause the actual reason, for the operator; the peer receives only its condition
+     * @param text the text for the peer, which never reveals whether the account exists
+     * @param account the bare JID that the peer claimed, if it got that far; the account need not exist
      */
     record Failure(
             LoginRefusal cause, String text, @Nullable String account) implements SaslStep {
 
-        /** An attempt of which nobody knows yet whose it was. */
+        /** Creates a failure for which the account is not known yet. */
         public Failure(LoginRefusal cause, String text) {
             this(cause, text, null);
         }
 
-        /** With nothing to say beyond the cause. */
+        /** Creates a failure with the cause's default text. */
         public static Failure of(LoginRefusal cause, @Nullable String account) {
             return new Failure(cause, cause.told(), account);
         }
@@ -56,7 +56,9 @@ public sealed interface SaslStep {
             return cause.condition();
         }
 
-        /** Whether this peer has tried often enough, so that the stream ends with {@code policy-violation}. */
+        /**
+         * Returns whether the peer has failed too often, so that the stream is closed with {@code policy-violation}.
+         */
         public boolean last() {
             return cause == LoginRefusal.TOO_MANY_FAILURES;
         }

@@ -7,7 +7,7 @@ import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.scram.ScramReply;
 import org.trestle.auth.scram.ScramServer;
 
-/** SCRAM in the shape of SASL: an empty first response asks for the empty challenge. */
+/** Adapts SCRAM to SASL. An empty initial response is answered with an empty challenge. */
 final class ScramExchange implements SaslExchange {
 
     private enum Awaited {
@@ -44,7 +44,7 @@ final class ScramExchange implements SaslExchange {
         };
     }
 
-    /** Only here does a peer learn whether its password is right. */
+    /** Applies the rate limit here, because only this step tells a peer whether its password is correct. */
     private SaslStep last(byte[] response) {
         if (!attempt.take(jid)) {
             awaited = Awaited.NOTHING;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** The channel bindings of one TLS connection (RFC 5056). */
 public interface ChannelBindings {
 
-    /** A channel that nothing can be bound to. */
+    /** A channel without channel bindings. */
     ChannelBindings NONE = new ChannelBindings() {
         @Override
         public List<String> types() {
@@ -22,6 +22,8 @@ public interface ChannelBindings {
     /** The registered names of the types that this channel has, strongest first. */
     List<String> types();
 
-    /** The data of a type, or null when this channel does not have it; never to be changed. */
+    /**
+     * Returns the binding data of a type, or null if this channel does not support it. The array must not be modified.
+     */
     byte @Nullable [] data(String type);
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ClientFinal(byte[] binding, String nonce, String withoutProof, byte[] proof) {
 
-    /** Reads a message; null when it is not in the grammar. */
+    /** Parses a message. Returns null if it is malformed. */
     static @Nullable ClientFinal parse(byte[] message) {
         String text = ScramText.utf8(message);
         int last = text == null ? -1 : text.lastIndexOf(',');

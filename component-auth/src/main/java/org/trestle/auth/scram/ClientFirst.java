@@ -20,7 +20,7 @@ record ClientFirst(
         String username,
         String nonce) {
 
-    /** Reads a message; null when it is not in the grammar. */
+    /** Parses a message. Returns null if it is malformed. */
     static @Nullable ClientFirst parse(byte[] message) {
         String text = ScramText.utf8(message);
         if (text == null) {
@@ -50,7 +50,8 @@ record ClientFirst(
     private static @Nullable ClientFirst parseBare(
             String text, int start, char binding, @Nullable String bindingType, @Nullable String authzid) {
         String bare = text.substring(start);
-        String[] attributes = bare.split(",", -1); // the first one may be "m=", an extension that none of us knows
+        String[] attributes =
+                bare.split(",", -1); // the first attribute may be "m=", a mandatory extension that is not supported
         if (attributes.length < 2) {
             return null;
         }

@@ -3,23 +3,23 @@ package org.trestle.auth.scram;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** Where the keys of accounts come from. */
+/** Looks up the SCRAM keys of accounts. */
 @FunctionalInterface
 public interface Credentials {
 
     /**
-     * The keys of an account, or null when there is no such account that may be used. Answers at once, from memory.
+     * Returns an account's keys, or null if it does not exist or may not log in. Reads from memory and does not block.
      *
-     * @param jid a bare Jid, normalised; or the name of an account without XMPP
+     * @param jid a normalised bare JID, or the name of a management account
      */
     @Nullable
     ScramKeys keys(String jid);
 
-    /** Why an account may not be used although it exists. */
+    /** The reason why an existing account may not log in. */
     enum Bar {
         /** An administrator has disabled it. */
         DISABLED(LoginRefusal.DISABLED),
-        /** It was for a time that is over. */
+        /** It has expired. */
         EXPIRED(LoginRefusal.EXPIRED);
 
         private final LoginRefusal refusal;
@@ -28,25 +28,31 @@ public interface Credentials {
             this.refusal = refusal;
         }
 
-        /** What somebody gets who has proved that the account is his. */
+        /** Returns the refusal for a client that has proved that it owns the account. */
         public LoginRefusal refusal() {
             return refusal;
         }
     }
 
-    /** An account that nobody may log in to, with its keys: who knows the password may learn why. */
+    /**
+     * An account that may not log in. Its keys are included, because a client that knows the password may learn the
+     * reason.
+     */
     record Closed(ScramKeys keys, Bar bar) {}
 
-    /** The account when it exists and may not be used; null else, and then {@link #keys} says whether there is one. */
+    /**
+     * Returns the account if it exists but may not log in. Otherwise returns null, and {@link #keys} tells whether it
+     * exists.
+     */
     default @Nullable Closed closed(String jid) {
         return null;
     }
 
     /**
-     * Told when a password was right whose other form has no keys yet ({@link ScramKeys#other}): whoever keeps them may add
-     * them. Returns at once.
+     * Called after a correct password whose alternate form has no keys yet ({@link ScramKeys#other}), so that the store
+     * can add them. Does not block.
      *
-     * @param password prepared
+     * @param password the prepared password
      */
     default void addOther(String jid, String password) {}
 }

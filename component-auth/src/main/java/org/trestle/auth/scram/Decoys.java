@@ -4,14 +4,14 @@ import java.util.Arrays;
 import org.trestle.auth.keys.ClusterKey;
 
 /**
- * Keys of accounts that do not exist. They are the same every time and on every node, so that a stranger who asks twice
- * cannot tell them from those of a real account; no password fits them.
+ * Derives decoy keys for nonexistent accounts. They are the same every time and on every node, so that an
+ * unauthenticated client cannot distinguish them from real keys by asking twice. No password matches them.
  */
 public final class Decoys {
     private final ClusterKey key;
     private final int iterations;
 
-    /** {@code iterations} should be what new passwords get. */
+    /** {@code iterations} should equal the iteration count of new passwords. */
     public Decoys(ClusterKey key, int iterations) {
         this.key = key;
         this.iterations = iterations;

@@ -18,15 +18,16 @@ import javax.crypto.spec.PBEKeySpec;
 import org.trestle.auth.prep.SaslPrep;
 
 /**
- * Turns passwords into keys (PBKDF2) on threads of its own, because that takes a millisecond or more. The queue is bounded:
- * when it is full the stage fails with {@link RejectedExecutionException} and {@link #refused()} counts one more.
+ * Derives keys from passwords (PBKDF2) on its own threads, because each derivation takes a millisecond or more. The
+ * queue is bounded. When it is full, the stage fails with {@link RejectedExecutionException} and {@link #refused()} is
+ * incremented.
  */
 public final class KeyDerivation implements AutoCloseable {
 
     /** Iterations for new passwords. */
     public static final int ITERATIONS = 4096;
 
-    /** Derivations that wait when nothing else is said. */
+    /** The default queue capacity. */
     public static final int QUEUE = 1024;
 
     static final int SALT_OCTETS = 16;
@@ -50,22 +51,22 @@ public final class KeyDerivation implements AutoCloseable {
         executor.allowCoreThreadTimeOut(true);
     }
 
-    /** As many threads as the machine has processors, and the default queue. */
+    /** Creates an instance with one thread per processor and the default queue. */
     public static KeyDerivation standard(SecureRandom random) {
         return new KeyDerivation(random, Runtime.getRuntime().availableProcessors(), QUEUE);
     }
 
-    /** Keys with fresh salts for a password that is prepared already. */
+    /** Derives keys with new salts from a prepared password. */
     public CompletionStage<ScramKeys> keys(String password) {
         return submit(() -> derive(password));
     }
 
-    /** Whether the password is the one the keys were made from, in any of its forms; compares in constant time. */
+    /** Checks in constant time whether the keys were derived from any form of this password. */
     public CompletionStage<Boolean> matches(ScramKeys keys, String password) {
         return submit(() -> matchesNow(keys, password));
     }
 
-    /** How many derivations the full queue has turned away. */
+    /** Returns the number of derivations rejected because the queue was full. */
     public long refused() {
         return refused.sum();
     }
@@ -79,12 +80,12 @@ public final class KeyDerivation implements AutoCloseable {
         return withOtherNow(keys, password);
     }
 
-    /** An account's keys with those of the other form of its password, which fits them. */
+    /** Adds the keys for the alternate form of the password, which must match the account's keys. */
     public CompletionStage<ScramKeys> withOther(ScramKeys keys, String password) {
         return submit(() -> withOtherNow(keys, password));
     }
 
-    /** Whether an account's keys lack those of the other form of this password, which fits them. */
+    /** Returns whether this password, which matches the keys, has an alternate form whose keys are missing. */
     static boolean lacksOther(ScramKeys keys, String password) {
         return keys.other() == null && !SaslPrep.of(password).equals(password);
     }
@@ -94,8 +95,8 @@ public final class KeyDerivation implements AutoCloseable {
             return keys;
         }
         String prepared = SaslPrep.of(password);
-        // Whoever has typed the plain characters when the password was set types the odd ones now, or the other way
-        // round.
+        // The password may have been set with the plain characters and typed now with the compatibility characters, or
+        // the reverse.
         String other = matchesNow(keys.sha1(), password) ? prepared : password;
         return keys.withOther(
                 new ScramKeys(again(keys.sha1(), other), again(keys.sha256(), other), again(keys.sha512(), other)));
@@ -105,7 +106,10 @@ public final class KeyDerivation implements AutoCloseable {
         return key(key.hash(), password, key.salt(), key.iterations());
     }
 
-    /** As {@link #matches}, on the calling thread, which must not be an event loop. Takes as long whatever fits. */
+    /**
+     * Like {@link #matches}, but on the calling thread, which must not be an event loop. The duration does not depend
+     * on the result.
+     */
     public static boolean matchesNow(ScramKeys keys, String password) {
         String prepared = SaslPrep.of(password);
         boolean fits = matchesEither(keys, password);

@@ -4,14 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Collection;
 
-/** The hash of what a client was offered (XEP-0474 section 5.1), so that a list that was changed on the way is noticed. */
+/** Hashes the offered mechanisms and binding types (XEP-0474 section 5.1), so that a client can detect a downgrade. */
 final class OfferHash {
     private static final String BETWEEN_NAMES = "\u001e";
     private static final String BETWEEN_LISTS = "\u001f";
 
     private OfferHash() {}
 
-    /** In base64. Names are ASCII, so their order as characters is that of their octets. */
+    /** Returns the hash in base64. The names are ASCII, so character order equals byte order. */
     static String of(ScramHash hash, Collection<String> mechanisms, Collection<String> bindingTypes) {
         String text = sorted(mechanisms);
         if (!bindingTypes.isEmpty()) {

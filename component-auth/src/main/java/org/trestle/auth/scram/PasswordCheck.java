@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** Checks passwords that a client sends as they are. */
+/** Verifies passwords that a client sends in plain text. */
 public final class PasswordCheck {
 
     private final Credentials credentials;
@@ -19,11 +19,11 @@ public final class PasswordCheck {
     }
 
     /**
-     * Why nobody may log in to this account with that password; empty when he may. Takes as long when there is no such account.
-     * Fails when the queue is full or the account's row cannot be read.
+     * Returns the reason for refusing this login, or empty if it succeeds. Takes equally long for a nonexistent
+     * account. Fails if the queue is full or the account's row is unreadable.
      *
-     * @param jid a bare Jid, normalised
-     * @param password prepared
+     * @param jid a normalised bare JID
+     * @param password the prepared password
      */
     public CompletionStage<Optional<LoginRefusal>> check(String jid, String password) {
         ScramKeys keys;
@@ -40,7 +40,8 @@ public final class PasswordCheck {
                     .matches(closed.keys(), password)
                     .thenApply(fits -> Optional.of(fits ? bar : LoginRefusal.WRONG_PASSWORD));
         }
-        ScramKeys decoy = decoys.keys(jid); // made for everybody, so that it takes as long for everybody
+        ScramKeys decoy =
+                decoys.keys(jid); // always computed, so that timing does not reveal whether the account exists
         return derivation.matches(keys == null ? decoy : keys, password).thenApply(fits -> {
             if (!fits || keys == null) {
                 return Optional.of(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);

@@ -34,7 +34,7 @@ public enum ScramHash {
         return mechanism + "-PLUS";
     }
 
-    /** The length of its output. */
+    /** Returns the hash length in bytes. */
     public int octets() {
         return octets;
     }

@@ -3,21 +3,21 @@ package org.trestle.auth.scram;
 import java.util.Arrays;
 
 /**
- * What the server keeps of a password for one hash function (RFC 5802 section 3); the arrays are never to be changed.
+ * The stored form of a password for one hash function (RFC 5802 section 3). The arrays must not be modified.
  *
- * @param storedKey to check a client's proof
- * @param serverKey to prove to the client that the server knows it
- * @param iterations of PBKDF2, at least {@value #MIN_ITERATIONS}
+ * @param storedKey verifies a client's proof
+ * @param serverKey proves to the client that the server knows the credentials
+ * @param iterations the PBKDF2 iteration count, at least {@value #MIN_ITERATIONS}
  */
 public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] storedKey, byte[] serverKey) {
 
-    /** RFC 7677 section 4 wants no fewer. */
+    /** The minimum required by RFC 7677 section 4. */
     public static final int MIN_ITERATIONS = 4096;
 
     /** More would let one row of the table keep a core busy for minutes. */
     public static final int MAX_ITERATIONS = 10_000_000;
 
-    /** The most octets of a salt. */
+    /** Maximum salt length in bytes. */
     public static final int MAX_SALT = 64;
 
     public ScramKey {

@@ -6,11 +6,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One password's keys for every hash function that is offered.
+ * One password's keys for every offered hash function.
  *
- * @param other the keys of the same password as SASLprep prepares it, where that is another text: clients make their proofs of
- *     either. The salts and iterations are the same, because a client is told them before it shows which one it is. Null when
- *     there is no other text, or nobody has typed the password since there are such keys
+ * @param other the keys for the SASLprep form of the password if that differs, because clients may compute their proof
+ *     from either form. Salts and iterations are the same, because the client receives them before its proof shows
+ *     which form it uses. Null if the forms are equal, or if the password has not been entered since these keys were
+ *     introduced
  */
 public record ScramKeys(
         ScramKey sha1,
@@ -22,19 +23,19 @@ public record ScramKeys(
         if (sha1.hash() != ScramHash.SHA_1
                 || sha256.hash() != ScramHash.SHA_256
                 || sha512.hash() != ScramHash.SHA_512) {
-            throw new IllegalArgumentException("keys in the wrong places");
+            throw new IllegalArgumentException("the keys do not match their hash functions");
         }
         if (other != null && (other.other != null || !haveSameSalts(other, sha1, sha256, sha512))) {
-            throw new IllegalArgumentException("the keys of the other form have salts of their own");
+            throw new IllegalArgumentException("the alternate keys must have the same salts");
         }
     }
 
-    /** The keys of a password that has one form only. */
+    /** Creates the keys of a password that has only one form. */
     public ScramKeys(ScramKey sha1, ScramKey sha256, ScramKey sha512) {
         this(sha1, sha256, sha512, null);
     }
 
-    /** Whether each key has the salt and the iterations of the one for the same hash function there. */
+    /** Returns whether each key has the same salt and iterations as its counterpart in {@code keys}. */
     public boolean hasSaltsOf(ScramKeys keys) {
         return haveSameSalts(this, keys.sha1, keys.sha256, keys.sha512);
     }
@@ -43,7 +44,7 @@ public record ScramKeys(
         return keys.sha1.hasSaltOf(sha1) && keys.sha256.hasSaltOf(sha256) && keys.sha512.hasSaltOf(sha512);
     }
 
-    /** The same with the keys of the other form. */
+    /** Returns these keys together with the alternate keys. */
     public ScramKeys withOther(ScramKeys other) {
         return new ScramKeys(sha1, sha256, sha512, other);
     }
@@ -57,7 +58,10 @@ public record ScramKeys(
         };
     }
 
-    /** Writes these keys without the other form: iterations, then salt, stored key and server key, each after its length. */
+    /**
+     * Writes the primary keys. Each consists of the iteration count and the length-prefixed salt, stored key and server
+     * key.
+     */
     public void encode(DataOutputStream out) throws IOException {
         encode(sha1, out);
         encode(sha256, out);

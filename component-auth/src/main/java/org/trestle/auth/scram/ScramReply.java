@@ -2,27 +2,29 @@ package org.trestle.auth.scram;
 
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** What the server's side of SCRAM answers. */
+/** The server's reply in a SCRAM exchange. */
 public sealed interface ScramReply {
 
     /**
      * The server-first-message.
      *
-     * @param jid the account that is asked for, a bare Jid; it need not exist
+     * @param jid the bare JID that the client claims; the account need not exist
      */
     record ServerFirst(byte[] message, String jid) implements ScramReply {}
 
-    /** The proof was right: the server-final-message with the server's signature, and the user name, normalised. */
+    /**
+     * The proof was correct. Holds the server-final-message with the server signature, and the normalised user name.
+     */
     record Proven(byte[] message, String username) implements ScramReply {}
 
     /**
-     * The exchange is over.
+     * The exchange has failed.
      *
-     * @param text for the peer, which must not learn from it whether the account exists
+     * @param text the text for the peer, which must not reveal whether the account exists
      */
     record Refused(LoginRefusal cause, String text) implements ScramReply {
 
-        /** With nothing to say beyond the cause. */
+        /** Creates a refusal with the cause's default text. */
         Refused(LoginRefusal cause) {
             this(cause, cause.told());
         }

@@ -12,18 +12,18 @@ import org.trestle.auth.scram.ScramReply.Refused;
 import org.trestle.auth.scram.ScramReply.ServerFirst;
 
 /**
- * The server's side of one SCRAM exchange (RFC 5802 section 5): {@link #first}, then {@link #last}. Nothing in it takes
- * long or waits. One caller at a time.
+ * The server side of one SCRAM exchange (RFC 5802 section 5): {@link #first}, then {@link #last}. It never blocks and
+ * does no expensive computation. Not thread-safe.
  */
 public final class ScramServer {
 
     /**
-     * What an exchange runs with.
+     * The parameters of an exchange.
      *
      * @param plus whether the client chose the mechanism with channel binding
-     * @param bindings of the channel; when it has any, PLUS was offered
-     * @param mechanisms what was offered, for the client to compare (XEP-0474); empty to tell it nothing
-     * @param nonce the server's part of the nonce: fresh, at least 18 random octets in base64
+     * @param bindings the channel's bindings; if there are any, PLUS was offered
+     * @param mechanisms the offered mechanisms, for downgrade protection (XEP-0474); empty to omit it
+     * @param nonce the server's part of the nonce: at least 18 new random bytes in base64
      */
     public record Terms(
             ScramHash hash,
@@ -39,7 +39,7 @@ public final class ScramServer {
 
     private @Nullable ClientFirst opening;
     private @Nullable ScramKey key;
-    /** Of the password's other form; a decoy when it has none, so that the proof is tried twice for everybody. */
+    /** The key for the password's alternate form, or a decoy if it has none, so that every proof is checked twice. */
     private @Nullable ScramKey otherKey;
 
     private String username = "";
@@ -53,12 +53,12 @@ public final class ScramServer {
         this.decoys = decoys;
     }
 
-    /** Takes the client-first-message. */
+    /** Handles the client-first-message. */
     public ScramReply first(byte[] message) {
         ClientFirst parsed = ClientFirst.parse(message);
         if (parsed == null) {
             return malformed(
-                    "that is no client-first-message of " + terms.hash().mechanism());
+                    "malformed client-first-message for " + terms.hash().mechanism());
         }
         Refused mismatch = checkBinding(parsed);
         if (mismatch != null) {
@@ -71,12 +71,13 @@ public final class ScramServer {
         }
         String jid = username + "@" + terms.domain();
         if (parsed.authzid() != null && !Prepared.isBareJid(parsed.authzid(), jid)) {
-            return new Refused(LoginRefusal.OTHER_IDENTITY, "this server lets nobody act as somebody else");
+            return new Refused(
+                    LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
         return answer(parsed, jid);
     }
 
-    /** Takes the client-final-message. */
+    /** Handles the client-final-message. */
     public ScramReply last(byte[] message) {
         ClientFinal parsed = ClientFinal.parse(message);
         ClientFirst begun = opening;
@@ -85,14 +86,14 @@ public final class ScramServer {
         opening = null;
         if (parsed == null || begun == null || expected == null || other == null) {
             return malformed(
-                    "that is no client-final-message of " + terms.hash().mechanism());
+                    "malformed client-final-message for " + terms.hash().mechanism());
         }
         if (!parsed.nonce().equals(begun.nonce() + terms.nonce())) {
             return unbound("the nonce is not the one of this exchange");
         }
         byte[] binding = expectedBinding(begun);
         if (binding == null || !MessageDigest.isEqual(parsed.binding(), binding)) {
-            return unbound("the channel binding does not fit: something between you and this server ends the TLS");
+            return unbound("the channel binding does not match: something between you and this server terminates TLS");
         }
         byte[] authMessage =
                 (begun.bare() + "," + serverFirst + "," + parsed.withoutProof()).getBytes(StandardCharsets.UTF_8);
@@ -110,7 +111,8 @@ public final class ScramServer {
     }
 
     private ScramReply answer(ClientFirst parsed, String jid) {
-        ScramKey decoy = decoys.key(terms.hash(), jid); // made for everybody, so that it takes as long for everybody
+        ScramKey decoy = decoys.key(
+                terms.hash(), jid); // always computed, so that timing does not reveal whether the account exists
         ScramKeys keys;
         try {
             keys = credentials.keys(jid);
@@ -160,7 +162,10 @@ public final class ScramServer {
         return null;
     }
 
-    /** The gs2 header, and the channel's data when the client binds to it; null when the channel has none after all. */
+    /**
+     * Returns the GS2 header, followed by the channel binding data if the client uses it. Returns null if that data is
+     * unavailable.
+     */
     private byte @Nullable [] expectedBinding(ClientFirst begun) {
         byte[] header = begun.gs2Header().getBytes(StandardCharsets.UTF_8);
         String type = begun.bindingType();

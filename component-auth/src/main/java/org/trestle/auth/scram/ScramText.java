@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** The pieces of RFC 5802's grammar (section 7). A null result means that the text is not in the grammar. */
+/** Parses the elements of the RFC 5802 grammar (section 7). A null result means that the text is malformed. */
 final class ScramText {
 
-    /** The most octets of a message; names and passwords of Jids make real ones far shorter. */
+    /** Maximum message size. Real messages are far shorter, because JIDs and passwords are limited. */
     static final int LIMIT_OCTETS = 4096;
 
     private ScramText() {}

@@ -3,12 +3,12 @@ package org.trestle.auth.sheet;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
-/** The text of a file. */
+/** Decodes and trims the text of an imported file. */
 public final class Letters {
-    /** What to type when octets are in none of the encodings that a file can be known by. */
+    /** The advice for a file whose encoding cannot be detected. */
     public static final String ADVICE = "save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 FILE";
 
-    /** Blanks without width, and what Unicode's algorithm for two directions reads (UAX #9). */
+    /** Zero-width spaces and the control characters of the Unicode bidirectional algorithm (UAX #9). */
     private static final String UNSEEN =
             "\u200B\u2060\uFEFF\u061C\u200E\u200F\u202A\u202B\u202C\u202D\u202E\u2066\u2067\u2068\u2069";
 
@@ -18,8 +18,9 @@ public final class Letters {
     private Letters() {}
 
     /**
-     * Reads UTF-8, and UTF-16 where a byte order mark or the zeros of its ASCII letters show it. Windows-1252 and its kin cannot
-     * be told from each other, so they are never guessed: their letters beyond ASCII become U+FFFD, see {@link #isWhole}.
+     * Decodes UTF-8, or UTF-16 if a byte order mark or the zero bytes of ASCII characters indicate it. Windows-1252 and
+     * similar code pages cannot be told apart, so they are never guessed. Their non-ASCII characters become U+FFFD; see
+     * {@link #isWhole}.
      */
     public static String decode(byte[] file) {
         Charset encoding = encoding(file);
@@ -27,12 +28,12 @@ public final class Letters {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    /** Whether every letter could be read. */
+    /** Returns whether every character was decoded. */
     public static boolean isWhole(String text) {
         return text.indexOf(LOST) < 0;
     }
 
-    /** Without the blanks and the marks for direction around it, which come along where people copy from other programs. */
+    /** Removes surrounding whitespace and direction marks, which are often copied along from other programs. */
     public static String trim(String text) {
         int from = 0;
         int to = text.length();
@@ -45,7 +46,10 @@ public final class Letters {
         return text.substring(from, to);
     }
 
-    /** Whether nobody sees it at the end of a text. Joiners are none of these: they shape their neighbours. */
+    /**
+     * Returns whether the character is invisible at the edge of a text. Joiners are excluded, because they affect their
+     * neighbours.
+     */
     static boolean isUnseen(char character) {
         return Character.isWhitespace(character) || Character.isSpaceChar(character) || UNSEEN.indexOf(character) >= 0;
     }

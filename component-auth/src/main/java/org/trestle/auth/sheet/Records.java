@@ -5,11 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a text into records and these into fields (RFC 4180), with any separator. Blanks around a field are no part of it unless
- * they are in its quotes. A quoted field may go on in the next lines, but a wrong line never takes those after it along.
+ * Parses CSV records and fields (RFC 4180) with any separator. Whitespace around a field is ignored unless it is
+ * quoted. A quoted field may span lines, but an invalid line never consumes the following ones.
  */
 final class Records {
-    /** The most characters of one field. A record may have as many fields as somebody has contacts. */
+    /**
+     * Maximum length of a field. The number of fields is unlimited, because a record may list all of a user's contacts.
+     */
     static final int LIMIT = 8192;
 
     private final String text;
@@ -23,7 +25,7 @@ final class Records {
         this.separator = separator;
     }
 
-    /** The next record that is not empty, or null after the last. */
+    /** Returns the next non-empty record, or null at the end. */
     @Nullable
     SheetRow next() {
         while (position < text.length()) {
@@ -39,7 +41,7 @@ final class Records {
                 return new SheetRow(
                         number, List.of(), "not UTF-8; " + Letters.ADVICE + " (Excel calls it \"CSV UTF-8\")");
             }
-            while (position < at) { // a quoted field went on
+            while (position < at) { // a quoted field spanned several lines
                 passLine(endOfLine(position));
             }
             while (!fields.isEmpty() && fields.get(fields.size() - 1).isEmpty()) {
@@ -69,7 +71,7 @@ final class Records {
         line++;
     }
 
-    /** Reads one record into {@code fields} and stops at its end; says what is wrong with it, if anything is. */
+    /** Reads one record into {@code fields} and stops at its end. Returns an error message, or null if it is valid. */
     private @Nullable String fields(int start, List<String> fields) {
         at = start;
         while (true) {
@@ -111,7 +113,7 @@ final class Records {
         }
     }
 
-    /** Reads to behind the closing quote; false when there is none before {@code limit}. */
+    /** Reads past the closing quote. Returns false if there is none before {@code limit}. */
     private boolean quoted(int limit, StringBuilder field) {
         at++;
         while (at < text.length() && at < limit) {

@@ -9,13 +9,13 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * A table about users, as a text file.
+ * A parsed CSV file of users.
  *
- * @param heading what its columns are called, in small letters and nothing else; empty when nothing says so
- * @param rows without those above the heading
+ * @param heading the column names, reduced to lower-case letters; empty if the file has no header
+ * @param rows the rows after the header
  */
 public record Sheet(List<String> heading, List<SheetRow> rows) {
-    /** What people call the column of addresses, and that of passwords. */
+    /** Common names of the address column and of the password column. */
     public static final Set<String> ADDRESS = Set.of(
             "jid",
             "xmpp",
@@ -64,7 +64,7 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
             "گذرواژه",
             "کلمهعبور");
 
-    /** How files begin that spreadsheet programs keep for themselves: .xlsx, .ods and .numbers, and .xls. */
+    /** The magic numbers of spreadsheet files: ZIP for .xlsx, .ods and .numbers, and OLE for .xls. */
     private static final List<byte[]> WORKBOOKS =
             List.of(new byte[] {'P', 'K', 3, 4}, new byte[] {(byte) 0xD0, (byte) 0xCF, 0x11, (byte) 0xE0});
 
@@ -75,7 +75,7 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
     private static final Pattern ANY_ADDRESS = Pattern.compile("[^\\s,;\"/<>@]+@[^\\s,;\"/<>@]+");
     private static final String SEPARATOR_IS = "sep=";
 
-    /** Rows above a heading, and rows that a separator is judged by. */
+    /** The number of rows searched for a header, and the number of rows sampled to detect the separator. */
     private static final int ABOVE = 20;
 
     private static final int JUDGED = 200;
@@ -85,7 +85,7 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
         rows = List.copyOf(rows);
     }
 
-    /** Reads a file; {@code wanted} are the words of which a heading has one each. */
+    /** Parses a file. A row is the header if it contains one name from each set in {@code wanted}. */
     public static Sheet read(byte[] file, List<Set<String>> wanted) {
         if (isWorkbook(file)) {
             return new Sheet(List.of(), List.of(new SheetRow(1, List.of(), WORKBOOK)));
@@ -117,7 +117,7 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
                         file.length > begin.length && Arrays.equals(file, 0, begin.length, begin, 0, begin.length));
     }
 
-    /** The first column with such a name, or -1. */
+    /** Returns the first column whose name matches, or -1. */
     public int named(Predicate<String> name) {
         for (int column = 0; column < heading.size(); column++) {
             if (name.test(heading.get(column))) {
@@ -127,7 +127,7 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
         return -1;
     }
 
-    /** The column with most fields that are such; the first one of these, and -1 when there is none. */
+    /** Returns the first column with the most matching fields, or -1 if no field matches. */
     public int mostly(Predicate<String> field) {
         int[] counts = new int[columns()];
         for (SheetRow row : rows.subList(0, Math.min(rows.size(), JUDGED))) {
@@ -151,12 +151,15 @@ public record Sheet(List<String> heading, List<SheetRow> rows) {
         return ANY_ADDRESS.matcher(field).matches();
     }
 
-    /** "E-Mail" and "Contact 2" are called email and contact. */
+    /** Normalizes a column name: "E-Mail" becomes email, and "Contact 2" becomes contact. */
     private static String name(String field) {
         return field.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}]", "");
     }
 
-    /** What the first line says, as Excel wants it; else that with which most rows have an address among other fields. */
+    /**
+     * Returns the separator from Excel's "sep=" line if there is one. Otherwise picks the one that gives the most rows
+     * with an address and other fields.
+     */
     private static char separator(String text) {
         int said = text.startsWith("\"") ? 1 : 0;
         if (text.startsWith(SEPARATOR_IS, said) && text.length() > said + SEPARATOR_IS.length()) {

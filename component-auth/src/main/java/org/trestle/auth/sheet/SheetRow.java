@@ -4,21 +4,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a table.
+ * One CSV record.
  *
- * @param line where it begins, from 1
- * @param fields without empty ones at the end; none when there is an error
- * @param error why it cannot be read, or null
+ * @param line the line on which it starts, counted from 1
+ * @param fields the fields without trailing empty ones; empty if there is an error
+ * @param error why it cannot be parsed, or null
  */
 public record SheetRow(
         int line, List<String> fields, @Nullable String error) {
 
-    /** The field of a column, or the empty text. */
+    /** Returns the field in a column, or an empty string if there is none. */
     public String field(int column) {
         return column >= 0 && column < fields.size() ? fields.get(column) : "";
     }
 
-    /** Without the fields: they may hold passwords. */
+    /** Omits the fields, which may contain passwords. */
     @Override
     public String toString() {
         return "Row[" + line + "]";

@@ -1,6 +1,7 @@
 /**
- * Text and tables as people, spreadsheets and Windows save them: which encoding, which separator, which column is which.
- * Decides nothing by the locale, and no message repeats what a field holds, for it may be a password. Imports nothing of ours.
+ * Parses text and CSV files as people, spreadsheets and Windows save them, and detects the encoding, the separator and
+ * the columns. Nothing depends on the locale, and no message quotes a field, which may be a password. Imports no other
+ * Trestle package.
  */
 @NullMarked
 package org.trestle.auth.sheet;

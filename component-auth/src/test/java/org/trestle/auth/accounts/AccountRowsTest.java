@@ -16,7 +16,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.sim.LocalTables;
 
-/** Every version reads and writes these very bytes. */
+/** Pins the encodings, which every version must read and write. */
 final class AccountRowsTest {
     private static final String JID = "alice@trestle.test";
     private static final Instant THEN = Instant.ofEpochMilli(0x0102030405L);
@@ -80,7 +80,9 @@ final class AccountRowsTest {
         assertEquals(
                 "account " + JID + " was written by a newer version of this program; update this node",
                 unreadable("0300" + KEYS));
-        assertEquals("account " + JID + " is damaged: it has octets after its keys", unreadable("0200" + KEYS + "00"));
+        assertEquals(
+                "account " + JID + " is damaged: it has trailing bytes after its keys",
+                unreadable("0200" + KEYS + "00"));
     }
 
     private static String unreadable(String hex) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The same accounts from whatever a spreadsheet or an editor makes of the file. */
+/** An import yields the same accounts however a spreadsheet or an editor saved the file. */
 final class ImportFileTest {
     private static final ServedDomains DOMAINS = ServedDomains.only(() -> Set.of("conf.example.com", "x"));
     private static final List<List<String>> USERS = List.of(

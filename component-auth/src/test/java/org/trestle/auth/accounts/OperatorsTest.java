@@ -92,7 +92,9 @@ final class OperatorsTest {
         assertThrows(IllegalStateException.class, () -> operators.keys("ops"));
     }
 
-    /** Nodes of 0.1.0 list and delete the rows of {@code users}, and sweep what belongs to none of them. */
+    /**
+     * Nodes of 0.1.0 list and delete the rows of {@code users}, and delete account data that belongs to none of them.
+     */
     @Test
     void olderNodesSeeNothingOfThem() throws Exception {
         got(operators.add("ops", Operator.Role.ADMIN, "5 m² Garten"));

@@ -127,7 +127,10 @@ final class TableAccountsTest {
         assertTrue(fits("admin@trestle.test", "two"), "the role changes nothing else");
     }
 
-    /** Rows of versions that knew one form of a password are read as they are, and learn the other when it is typed. */
+    /**
+     * Rows from versions that stored one form of a password remain valid, and get the alternate keys when the password
+     * is entered.
+     */
     @Test
     void anOlderAccountLearnsTheOtherFormOfItsPassword() throws Exception {
         ScramKeys older = got(derivation.keys("5 m\u00b2"));
@@ -144,7 +147,7 @@ final class TableAccountsTest {
         assertTrue(fits("old@trestle.test", "5 m2"), "the role changes nothing else");
     }
 
-    /** A node of an older version writes the account's row only. */
+    /** An older node writes only the account's row. */
     @Test
     void theOtherFormOfAnotherPasswordCountsNoLonger() throws Exception {
         got(accounts.add("alice@trestle.test", "5 m\u00b2", false));
@@ -276,7 +279,7 @@ final class TableAccountsTest {
             tables.refuse("no quorum");
             return true;
         }));
-        assertTrue(failure.contains("no quorum; 200 of 201 users are done: type the same again"), failure);
+        assertTrue(failure.contains("no quorum; 200 of 201 users are done: repeat the command"), failure);
     }
 
     @Test

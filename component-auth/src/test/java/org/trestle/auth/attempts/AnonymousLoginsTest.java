@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class AnonymousLoginsTest {
-    private long now = Long.MAX_VALUE - 1_000_000; // a clock that runs over meanwhile
+    private long now = Long.MAX_VALUE - 1_000_000; // the clock overflows during the test
     private final AnonymousLogins logins = new AnonymousLogins(
             new AnonymousLogins.Limits(new Budget(3, Duration.ofSeconds(1)), new Budget(5, Duration.ofSeconds(10))),
             () -> now);

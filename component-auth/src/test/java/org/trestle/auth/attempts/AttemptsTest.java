@@ -18,7 +18,7 @@ final class AttemptsTest {
             1000);
     private static final String ALICE = "alice@trestle.test";
 
-    private long now = Long.MAX_VALUE - 1_000_000; // a clock that runs over meanwhile
+    private long now = Long.MAX_VALUE - 1_000_000; // the clock overflows during the test
     private final Attempts attempts = new Attempts(LIMITS, () -> now);
 
     @Test

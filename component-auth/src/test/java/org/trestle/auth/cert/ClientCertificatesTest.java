@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** With certificates that were made once by OpenSSL, and with its way of writing names. */
+/** Uses certificates generated with OpenSSL, to test its encoding of names. */
 final class ClientCertificatesTest {
     private static final String DOMAIN = "trestle.test";
     private static final List<String> NOBODY = List.of();

@@ -46,7 +46,7 @@ final class FreeTextTest {
         assertTrue(why.chars().noneMatch(Character::isISOControl), why);
     }
 
-    /** Accounts and sessions that were made by the letter of RFC 8265 keep their text. */
+    /** Accounts and sessions that were prepared strictly by RFC 8265 keep their text. */
     @Test
     void whatOpaqueStringTakesComesOutTheSame() {
         int taken = 0;
@@ -70,7 +70,7 @@ final class FreeTextTest {
         assertTrue(taken > 5_000, "compared: " + taken);
     }
 
-    /** The oldest Java says what the table has to say; a newer one still knows all of it. */
+    /** The oldest supported Java defines the table, and newer versions know all of its characters. */
     @Test
     void theTableIsThatOfTheOldestJava() {
         boolean oldest = Runtime.version().feature() == 17;

@@ -66,7 +66,7 @@ final class PreparedTest {
         assertEquals(1025, Prepared.bareJid("a".repeat(1023) + "@x").length());
     }
 
-    /** IDNA2003 makes "strasse" of the first, which is somebody else's; the form in ASCII is always right. */
+    /** IDNA2003 maps the first domain to "strasse", which is a different domain. The ASCII form is always correct. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 
 final class SaslPrepTest {
 
-    /** The other implementation is the one that clients have; it refuses more, and what it takes must come out the same. */
+    /**
+     * Compares with the implementation that clients use. It rejects more input, but whatever it accepts must give the
+     * same result.
+     */
     @Test
     void comesToWhatClientsComeTo() {
         int compared = 0;

@@ -34,7 +34,7 @@ import org.trestle.auth.sasl.SaslStep.Success;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramKeys;
 
-/** Which mechanisms there are, and who gets in by them. */
+/** Tests which mechanisms are offered, and who can authenticate with them. */
 final class AccountMechanismsTest extends MechanismsHarness {
     @Test
     void offersTheStrongestFirstAndPlainOnlyWhenNobodyCanListen() {
@@ -173,7 +173,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
             success(plain("\0odd\0" + typed));
             assertEquals("not-authorized", condition(plain("\0alice\0" + typed)));
             for (String name : List.of("SCRAM-SHA-512", "SCRAM-SHA-256", "SCRAM-SHA-1-PLUS")) {
-                // Whoever prepares by RFC 5802 sends the second form; whoever does so by RFC 8265 the first.
+                // A client that follows RFC 5802 sends the second form; one that follows RFC 8265 sends the first.
                 success(scram(start(name, TLS), name, "odd", Prepared.password(typed), END_POINT, false));
                 assertEquals("not-authorized", condition(scram(name, "odd", typed + typed, TLS, END_POINT)));
             }

@@ -32,7 +32,7 @@ import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 
-/** What is said, and to whom, when a login fails. */
+/** Tests what the peer and the operator are told when a login fails. */
 final class LoginRefusalsTest extends MechanismsHarness {
     @ParameterizedTest
     @CsvSource(
@@ -143,13 +143,16 @@ final class LoginRefusalsTest extends MechanismsHarness {
         assertEquals(told(plain("bob@trestle.test\0alice\0x")), told(plain("bob@trestle.test\0nobody\0x")));
     }
 
-    /** What of it goes out on the wire. */
+    /** Returns the part of the failure that is sent to the peer. */
     private static String told(SaslStep step) {
         Failure failure = assertInstanceOf(Failure.class, step);
         return failure.condition() + ": " + failure.text();
     }
 
-    /** The log is to say which of both it was, and must not blame somebody's password for a mechanism that does not fit. */
+    /**
+     * The log must distinguish a wrong password from an unknown account, and must not blame the password for an
+     * unsuitable mechanism.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
     void theOperatorLearnsTheTrueCause(String name) throws Exception {
@@ -161,7 +164,10 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 attempt(mechanisms, name, "nobody", "wrong", TLS));
     }
 
-    /** Clients go through the list until one works: what fits none of their abilities says nothing about a password. */
+    /**
+     * Clients try the mechanisms until one works, so a mechanism that they cannot use says nothing about their
+     * password.
+     */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

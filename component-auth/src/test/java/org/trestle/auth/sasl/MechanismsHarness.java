@@ -36,7 +36,7 @@ import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.sim.LocalTables;
 
-/** Accounts to log in to. The client's side is another project's implementation of SCRAM. */
+/** Provides accounts to log in to. The client side is a third-party implementation of SCRAM. */
 abstract class MechanismsHarness {
     static final byte[] END_POINT = {9, 8, 7, 6, 5, 4, 3, 2, 1};
     static final Budget MANY = new Budget(1_000_000, Duration.ofSeconds(1));
@@ -79,7 +79,10 @@ abstract class MechanismsHarness {
                 : scram(exchange, name, user, password, null);
     }
 
-    /** The messages and the arithmetic of another project; it takes no extensions, so what is signed is put together here. */
+    /**
+     * Uses the third party's messages and arithmetic. It supports no extensions, so the signed message is assembled
+     * here.
+     */
     SaslStep scram(String name, String user, String password, SaslChannel channel, byte @Nullable [] clientSees)
             throws Exception {
         return scram(start(name, channel), name, user, password, clientSees);

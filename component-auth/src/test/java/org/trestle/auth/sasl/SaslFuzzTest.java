@@ -20,8 +20,8 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.sim.LocalTables;
 
 /**
- * Any bytes as the messages of a client that has no account: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. The
- * first byte chooses the mechanism, a line end is between two messages.
+ * Fuzzes the messages of a client without an account, from the corpus or, with {@code JAZZER_FUZZ=1}, with new input.
+ * The first byte selects the mechanism, and a line break separates messages.
  */
 final class SaslFuzzTest {
     private static final Budget MANY = new Budget(1_000_000_000, Duration.ofSeconds(1));
@@ -55,7 +55,7 @@ final class SaslFuzzTest {
 
     private static void refused(SaslExchange exchange, byte[] message) {
         CompletableFuture<SaslStep> step = exchange.respond(message).toCompletableFuture();
-        // A password is derived on another thread; what that says is the business of other tests.
+        // Key derivation runs on another thread; other tests check its result.
         assertFalse(step.isCompletedExceptionally(), "an exchange never fails");
         assertFalse(
                 step.getNow(SaslStep.Failure.of(LoginRefusal.WRONG_PASSWORD, null)) instanceof SaslStep.Success,

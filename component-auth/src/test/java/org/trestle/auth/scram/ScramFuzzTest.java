@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
 
-/** Any bytes as the two messages of a client: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. */
+/** Fuzzes a client's two messages, from the corpus or, with {@code JAZZER_FUZZ=1}, with new input. */
 final class ScramFuzzTest {
 
     @FuzzTest(maxDuration = "60s")
