@@ -53,7 +53,7 @@ final class RequestLink extends DialledLink {
         context().meters.request();
         if (open.incrementAndGet() > context().limits.pendingRequests()) {
             open.decrementAndGet();
-            return fail(answer, Kind.UNREACHABLE, "too many pending requests");
+            return fail(answer, Kind.UNREACHABLE, "too many requests are pending");
         }
         long deadline = context().timers.nanos() + timeout.toNanos();
         Question question = new Question(subject, body, deadline, answer);
