@@ -25,8 +25,8 @@ final class AttackTableTest {
     @Test
     void everyRowNamesATestThatRuns() throws Exception {
         Map<String, Class<?>> classes = classes();
-        List<String> rows = Files.readAllLines(Path.of("..", "docs", "turn-attacks.md")).stream()
-                .filter(line -> line.startsWith("| ") && !line.startsWith("| attack"))
+        List<String> rows = Files.readAllLines(Path.of("..", "docs", "explanation", "turn-security.md")).stream()
+                .filter(line -> line.startsWith("| ") && !line.startsWith("| Attack |"))
                 .toList();
         assertTrue(rows.size() >= 20, rows.size() + " rows");
         for (String row : rows) {
