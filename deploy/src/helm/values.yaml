@@ -1,7 +1,7 @@
 # The XMPP domain; it has to be named.
 domain: ""
 
-# Where the image was uploaded to (docs/install.md).
+# Where the image was uploaded to (docs/how-to/install.md).
 image: ""
 
 # Three or five. Nodes beyond those that a cluster begins with join it.
