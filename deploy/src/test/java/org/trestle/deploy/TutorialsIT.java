@@ -1,0 +1,70 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the commands of the tutorials in docs/tutorials and compares their output with the pages. Only directories and port numbers
+ * are substituted.
+ */
+@Timeout(600)
+final class TutorialsIT {
+    private static final Path PAGES = Path.of("..", "docs", "tutorials");
+    private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
+    private static final List<String> PORTS = List.of("5222", "5223", "5290", "8443", "2222", "3478", "5349");
+    private static final Pattern PORT = Pattern.compile("\\b(" + String.join("|", PORTS) + ")\\b");
+
+    @TempDir
+    private Path scratch;
+
+    @Test
+    void firstNode() throws IOException {
+        follow("first-node.md");
+    }
+
+    /** The failover tutorial continues in the shell and with the cluster of the cluster tutorial. */
+    @Test
+    void clusterAndFailover() throws IOException {
+        follow("cluster.md", "failover.md");
+    }
+
+    private void follow(String... pages) throws IOException {
+        Programs.needInCi("curl");
+        Path directory = scratch.resolve("tutorial");
+        int firstPort = Ports.free(PORTS.size(), ADDRESSES);
+        try (TutorialShell shell = new TutorialShell(scratch)) {
+            for (String page : pages) {
+                String markdown = substitute(Files.readString(PAGES.resolve(page)), directory, firstPort);
+                List<TutorialPage.Step> steps = TutorialPage.steps(markdown);
+                assertFalse(steps.isEmpty(), page + " has no commands");
+                for (TutorialPage.Step step : steps) {
+                    String output = shell.run(step.commands());
+                    System.out.println(step.commands() + output);
+                    assertTrue(
+                            step.matches(output),
+                            () -> page + ":\n" + step.commands() + "Expected:\n" + String.join("\n", step.expected())
+                                    + "\nOutput:\n" + output);
+                }
+            }
+            assertEquals(List.of(), shell.processes(), "processes that the tutorial left running");
+            assertFalse(Files.exists(directory), "the tutorial removes its directory");
+        }
+    }
+
+    private static String substitute(String markdown, Path directory, int firstPort) {
+        return PORT.matcher(markdown)
+                .replaceAll(port -> Integer.toString(firstPort + PORTS.indexOf(port.group())))
+                .replace("$PWD/deploy/target/trestle", NodeProcess.DISTRIBUTION.toString())
+                .replace("~/trestle-tutorial", directory.toString());
+    }
+}
