@@ -111,7 +111,7 @@ async function watch() {
   if (!(await go.isEnabled())) throw new Error("the right name does not open the button");
   await picture("remove");
   await go.click();
-  await page.getByText("is no member any more").waitFor();
+  await page.getByText("is no longer a member").waitFor();
   done("removed");
 }
 

@@ -78,7 +78,7 @@ final class DoctorIT {
         first(node, "_xmpp-client._tcp." + TestCluster.DOMAIN + " has no SRV record");
 
         zone.publish(expected());
-        first(node, "SUCCESS: people can log in");
+        first(node, "SUCCESS: users can log in");
         assertEquals(
                 0,
                 ask(node, "dns", "check").exit(),
@@ -103,7 +103,7 @@ final class DoctorIT {
         }
 
         TestComponent bridge = closing.add(TestComponent.connect(cluster.components(1), jid, secret));
-        first(node, "SUCCESS: people can log in");
+        first(node, "SUCCESS: users can log in");
         String before = node.type("xmpp", "sessions", jid);
         String way = ask(node, "probe", "callbridge", "cb1").text();
         for (int i = 1; i <= 3; i++) {

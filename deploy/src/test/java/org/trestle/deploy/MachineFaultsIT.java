@@ -94,7 +94,7 @@ final class MachineFaultsIT {
         Files.delete(fill);
 
         try (ServerSocket taken = new ServerSocket(node.clientPort(), 1, InetAddress.getByName(node.address()))) {
-            first("port " + taken.getLocalPort() + " (clients) of 127.0.0.1 is taken by process");
+            first("port " + taken.getLocalPort() + " (clients) on 127.0.0.1 is in use by process");
         }
         anUnreadableFile();
     }

@@ -212,7 +212,10 @@ final class NodeProcess {
     String list(String... words) {
         return Await.until(Await.SOON, () -> name + " lists what all know: " + ask(words), () -> {
             String said = type(words);
-            return said.contains("this is what it knew last") ? null : said;
+            // Older releases word the warning about stale data differently.
+            return said.contains("showing its last known state") || said.contains("this is what it knew last")
+                    ? null
+                    : said;
         });
     }
 

@@ -99,7 +99,7 @@ final class ReleaseIT {
         });
         Shell.run(with(runc, "exec", name, "xmpp", "domain", "example.com"));
         String state = Shell.run(with(runc, "exec", name, "trestle", "node", "status"));
-        assertTrue(state.contains("takes people"), state);
+        assertTrue(state.contains("accepts clients"), state);
         Shell.run(with(runc, "kill", name, "TERM"));
         assertTrue(container.waitFor(60, TimeUnit.SECONDS), () -> read(log));
         assertEquals(143, container.exitValue());

@@ -69,7 +69,7 @@ final class RenewalIT {
         assertShown("one");
         renew("two", "two");
         node.hangUp();
-        node.awaitLogged("files of certificates were read again", Await.SOON);
+        node.awaitLogged("certificate files reloaded", Await.SOON);
         assertShown("two");
 
         renew("two", "three");
@@ -90,7 +90,7 @@ final class RenewalIT {
             assertEquals("one", shown(relay.tlsPort(), "stun.turn"));
             renew("two", "two");
             relay.hangUp();
-            relay.awaitLogged("was read again");
+            relay.awaitLogged("reloaded the certificate");
             assertEquals("two", shown(relay.tlsPort(), "stun.turn"));
             renew("two", "three");
             relay.awaitLogged("was not replaced");

@@ -66,12 +66,14 @@ final class Talk implements AutoCloseable {
         cluster.awaitWhole();
     }
 
-    /** While the one before still counts as being emptied it is refused: who reads why types it again. */
+    /** Retries while the previous node is still marked as draining. Older releases word that refusal differently. */
     static void drain(NodeProcess node) {
         Await.until(Await.SOON, () -> node.name() + " is emptied", () -> {
             AdminSocket.Answer answer = node.ask("node", "drain", "--wait", "90");
-            boolean early =
-                    answer != null && !answer.succeeded() && answer.text().contains("is being emptied already");
+            boolean early = answer != null
+                    && !answer.succeeded()
+                    && (answer.text().contains("is already draining")
+                            || answer.text().contains("is being emptied already"));
             if (answer != null && !answer.succeeded() && !early) {
                 throw new AssertionError(node.name() + "$ node drain --wait 90\n" + answer.text());
             }

@@ -25,7 +25,7 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Pulse;
 
-/** Why a node that does not run may not: reads its configuration and its data directory, and changes nothing. */
+/** Diagnoses why a node is not running, from its configuration and data directory. Changes nothing. */
 final class Absent {
     private static final EnumSet<Purpose> ALL = EnumSet.allOf(Purpose.class);
 
@@ -37,10 +37,10 @@ final class Absent {
     }
 
     /**
-     * The last one is that it does not run.
+     * Returns the findings; the last one states that the node is not running.
      *
-     * @param start what starts it
-     * @param again what asks the same once more
+     * @param start the command that starts the node
+     * @param again the command that repeats this diagnosis
      */
     static List<Finding> findings(NodeConfig config, String start, String again) {
         Absent node = new Absent(config);
@@ -51,16 +51,19 @@ final class Absent {
             node.certificate();
         }
         node.found.add(new Finding(
-                Layer.SERVICE, ALL, "no node runs in " + config.data() + node.since(), "start it: \"" + start + "\""));
+                Layer.SERVICE,
+                ALL,
+                "no node is running in " + config.data() + node.since(),
+                "start it: \"" + start + "\""));
         return node.found;
     }
 
-    /** The configuration itself is wrong. */
+    /** Returns the finding for an invalid configuration. */
     static Finding wrong(String message) {
-        return finding(message, "correct the file; \"trestle run\" refuses it, too");
+        return finding(message, "correct the file; \"trestle run\" rejects it too");
     }
 
-    /** The node runs, but says nothing. */
+    /** Returns the finding for a node that is running but does not respond. */
     static Finding frozen(Path data) {
         return finding(Pulse.words(data), Pulse.cure(data));
     }
@@ -69,19 +72,19 @@ final class Absent {
         return new Finding(Layer.MACHINE, ALL, words, cure);
     }
 
-    /** Who may not look into the data directory can tell nothing of what the node would find. */
+    /** Returns whether this user lacks access to the data directory, in which case no further diagnosis is possible. */
     private boolean hidden(String again) {
         try {
             String owner = Files.isDirectory(config.data()) ? DataFiles.hiddenBy(config.data()) : null;
             if (owner != null) {
                 found.add(finding(
-                        "why no node runs in " + config.data() + " is known only to "
+                        "the data directory " + config.data() + " can be inspected only by "
                                 + (owner.equals("root") ? owner : owner + " and root"),
-                        "type: sudo -u " + owner + " " + again));
+                        "run: sudo -u " + owner + " " + again));
             }
             return owner != null;
         } catch (IOException unreadable) {
-            return false; // files() says so
+            return false; // files() reports this failure
         }
     }
 
@@ -92,8 +95,8 @@ final class Absent {
             }
         } catch (IOException closed) {
             found.add(finding(
-                    "the data directory " + config.data() + " cannot be read: " + closed.getMessage(),
-                    "ask as the node's user, or as root"));
+                    "cannot read the data directory " + config.data() + ": " + closed.getMessage(),
+                    "run the command as the node's user, or as root"));
         }
     }
 
@@ -104,8 +107,9 @@ final class Absent {
             String[] parts = String.valueOf(taken.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));
         } catch (IOException damaged) {
-            found.add(
-                    finding(String.valueOf(damaged.getMessage()), "nothing else that the node knows is in this file"));
+            found.add(finding(
+                    String.valueOf(damaged.getMessage()),
+                    "the file holds only this node's local settings; no other data is lost"));
         }
     }
 
@@ -118,16 +122,16 @@ final class Absent {
                 found.add(new Finding(
                         Layer.CERTIFICATE,
                         EnumSet.of(Purpose.LOGINS, Purpose.BRIDGES),
-                        "clients refuse the certificate " + identity.certificateFile() + ": "
+                        "clients will reject the certificate " + identity.certificateFile() + ": "
                                 + String.join("; ", objections),
-                        "name another one in trestle.tls"));
+                        "configure another certificate in trestle.tls"));
             }
         } catch (PkiException unusable) {
             found.add(finding(String.valueOf(unusable.getMessage()), "correct trestle.tls, or the file"));
         }
     }
 
-    /** When it last wrote to its log. */
+    /** Returns a message suffix with the age of the last write to the Raft log; empty if unknown. */
     private String since() {
         Path log = config.data().resolve("cluster/log/synced");
         @Nullable Instant last = null;
@@ -136,8 +140,6 @@ final class Absent {
         } catch (IOException unknown) {
             return "";
         }
-        return last == null
-                ? ""
-                : "; it last wrote something " + Ages.words(Duration.between(last, Instant.now())) + " ago";
+        return last == null ? "" : "; its last write was " + Ages.words(Duration.between(last, Instant.now())) + " ago";
     }
 }

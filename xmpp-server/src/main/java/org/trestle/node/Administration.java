@@ -40,9 +40,9 @@ import org.trestle.node.web.login.Callers;
 import org.trestle.node.web.older.OlderRoute;
 import org.trestle.xmpp.session.DrainingNodes;
 
-/** All that a node can be told, and the ways in for those who tell it from elsewhere: HTTPS and SSH. */
+/** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
 final class Administration {
-    /** In the order in which they begin. */
+    /** The capabilities in start order. */
     final List<Capability> capabilities;
 
     final Commands commands;
@@ -73,7 +73,7 @@ final class Administration {
         capabilities = new ArrayList<>(withCommands(sshAccess, sshPlace));
         commands = Capabilities.commands(capabilities);
         WebService web = web();
-        // They serve what the others can do, and come after them.
+        // These serve the commands of the other capabilities, so they start last.
         capabilities.add(new WebCapability(web));
         capabilities.add(new SharedService(new SharedService.Parts(
                 options,

@@ -13,23 +13,26 @@ import org.trestle.node.console.Commands;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.LocalTerminal;
 
-/** {@code trestle backup check}: looks into a backup without a node, with the rights of whoever types it. */
+/**
+ * The entry point of {@code trestle backup check}, which inspects a backup without a node, with the invoking user's
+ * permissions.
+ */
 public final class BackupMain {
     static {
-        Locale.setDefault(Locale.ROOT); // as Main
+        Locale.setDefault(Locale.ROOT); // see Main
     }
 
     private BackupMain() {}
 
-    /** {@code typed}: all that follows {@code backup}. */
+    /** Runs the command; {@code typed} holds the arguments after {@code backup}. */
     public static void main(String[] typed) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
-            root.setLevel(Level.OFF); // the answer is all that is shown
+            root.setLevel(Level.OFF); // print only the command's result
         }
         List<String> words = new ArrayList<>(Main.typed(typed));
         words.add(0, "backup");
         words.removeIf(word -> word.startsWith("--node="));
-        int node = words.indexOf("--node"); // every command takes it, and this one does not need it
+        int node = words.indexOf("--node"); // every command accepts this option, but this one ignores it
         if (node >= 0) {
             words.subList(node, Math.min(node + 2, words.size())).clear();
         }

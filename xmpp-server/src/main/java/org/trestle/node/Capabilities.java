@@ -56,13 +56,13 @@ import org.trestle.node.xmpp.XmppControl;
 import org.trestle.node.xmpp.XmppService;
 
 /**
- * All that a node can do and that has commands, in the order in which it begins and in which help shows it. What serves these
- * commands, such as HTTPS, {@link Administration} adds behind them.
+ * Lists the capabilities that have commands, in start order, which is also the order of help. {@link Administration}
+ * appends the services that serve these commands, such as HTTPS.
  */
 final class Capabilities {
     private Capabilities() {}
 
-    /** What they work with; each is given the parts that it needs. */
+    /** The dependencies of all capabilities; each one receives only those that it needs. */
     record Parts(
             Cluster cluster,
             Membership membership,
@@ -132,7 +132,10 @@ final class Capabilities {
         return all;
     }
 
-    /** What is tried before the node takes part in its cluster: one that cannot serve would only disturb the others. */
+    /**
+     * Returns the ports to check before the node joins its cluster. A node that cannot serve would only disturb the
+     * others.
+     */
     static List<Ports.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
         List<Ports.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
         ports.addAll(SharedService.ports(config.listen()));

@@ -8,26 +8,26 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 
 /**
- * Tells certificates apart by the names in them.
+ * Selects a service on the shared port by the names in its certificate.
  *
- * @param relays the relay's
- * @param others those of XMPP
- * @param reached the address that clients of the relay come to, behind a 1:1 NAT, too; null while there is none
+ * @param relays the TURN relay's certificate
+ * @param others the XMPP certificates
+ * @param reached the relay's address as clients see it, including behind a 1:1 NAT; null while there is none
  */
 record CertificateNames(Supplier<ServerIdentity> relays, ServerKeys others, Supplier<@Nullable InetAddress> reached) {
 
     /**
-     * Whether the relay's certificate is for this host and none of XMPP's is.
+     * Returns whether the relay's certificate covers this host and no XMPP certificate does.
      *
-     * @param serverName what the client asks for; null when it does not say
-     * @param address that it has come to
+     * @param serverName the client's SNI name; null if it sent none
+     * @param address the local address of the connection
      */
     boolean onlyTheRelays(@Nullable String serverName, String address) {
         ServerIdentity relay = relays.get();
         return hosts(serverName, address).stream().anyMatch(host -> relay.covers(host) && !others.covers(host));
     }
 
-    /** Who comes by an address has no name to ask for (RFC 6066 3). */
+    /** Returns the host names to match. A client that connects by address sends no SNI name (RFC 6066 3). */
     private List<String> hosts(@Nullable String serverName, String address) {
         if (serverName != null) {
             return List.of(serverName);

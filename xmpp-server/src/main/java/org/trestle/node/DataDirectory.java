@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
 
-/** The data directory, held by this process alone: two nodes in one directory would destroy each other's log. */
+/** An exclusive lock on the data directory. Two nodes in one directory would corrupt each other's log. */
 final class DataDirectory implements AutoCloseable {
     private static final String LOCK = "lock";
 
@@ -25,7 +25,7 @@ final class DataDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** Makes the directory when it is not there (for its owner only), and takes it. */
+    /** Locks the directory. If it does not exist, it is created with access for its owner only. */
     static DataDirectory take(Path path) throws StartException {
         try {
             if (!Files.isDirectory(path)) {
@@ -38,8 +38,8 @@ final class DataDirectory implements AutoCloseable {
             if (held == null) {
                 String other = holder(channel);
                 channel.close();
-                throw new StartException("another node runs in " + path + other
-                        + ": stop it first, or give this one another directory (--node DIR, or trestle.data)");
+                throw new StartException("another node is running in " + path + other
+                        + ": stop it first, or use another directory (--node DIR, or trestle.data)");
             }
             channel.truncate(0);
             channel.write(
@@ -47,14 +47,14 @@ final class DataDirectory implements AutoCloseable {
             return new DataDirectory(path, channel);
         } catch (AccessDeniedException denied) {
             throw new StartException(
-                    "the data directory " + path + " cannot be used: this user ("
-                            + System.getProperty("user.name") + ") may not write " + denied.getFile()
-                            + "; run as its owner, or give another directory (--node DIR, or trestle.data)",
+                    "the data directory " + path + " cannot be used: this user (" + System.getProperty("user.name")
+                            + ") may not write " + denied.getFile()
+                            + "; run as its owner, or use another directory (--node DIR, or trestle.data)",
                     denied);
         } catch (IOException unusable) {
             throw new StartException(
                     "the data directory " + path + " cannot be used: " + unusable.getMessage()
-                            + "; give another directory (--node DIR, or trestle.data)",
+                            + "; use another directory (--node DIR, or trestle.data)",
                     unusable);
         }
     }
@@ -83,7 +83,7 @@ final class DataDirectory implements AutoCloseable {
         try {
             lock.close();
         } catch (IOException unlockedAnyway) {
-            return; // the system gives the lock back with the process
+            return; // the operating system releases the lock when the process exits
         }
     }
 }

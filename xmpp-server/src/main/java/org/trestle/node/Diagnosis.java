@@ -24,7 +24,10 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.turn.ClusterRelays;
 import org.trestle.node.watch.Watch;
 
-/** What a node finds out when somebody asks what is wrong, here or on another node, with threads of its own. */
+/**
+ * Builds the on-demand diagnostics (DNS, call bridge and port probes, host checks) and owns their thread pool. Other
+ * nodes can request them too.
+ */
 final class Diagnosis implements AutoCloseable {
     private static final int THREADS = 4;
     private static final int WAITING = 64;

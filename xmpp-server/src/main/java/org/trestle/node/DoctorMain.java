@@ -22,22 +22,26 @@ import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.NodeStart;
 import org.trestle.node.shell.Pulse;
 
-/** {@code trestle doctor}: asks the node when it runs, and else finds out why it does not. */
+/**
+ * The entry point of {@code trestle doctor}. It queries the node if it is running, and otherwise diagnoses why it is
+ * not.
+ */
 public final class DoctorMain {
     static {
-        Locale.setDefault(Locale.ROOT); // as Main
+        Locale.setDefault(Locale.ROOT); // see Main
     }
 
     private static final String JSON = "--json";
     private static final String WORDS = "trestle doctor [--config FILE] [--node DIR] [--json]";
-    private static final String USAGE = WORDS
-            + "\n  says whether people, call bridges and media get through, and else why, and what to do; also without a node\n";
+    private static final String USAGE =
+            WORDS + "\n  checks that users, call bridges and media can connect, and names causes and "
+                    + "remedies; also works without a running node\n";
 
     private DoctorMain() {}
 
     public static void main(String[] words) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
-            root.setLevel(Level.OFF); // the first line is the cause, and nothing else
+            root.setLevel(Level.OFF); // the first line of output must be the cause
         }
         System.exit(run(Main.typed(words), Main.utf8(FileDescriptor.out)));
     }
@@ -85,7 +89,7 @@ public final class DoctorMain {
         return tell(json, out, () -> verdict);
     }
 
-    /** What the doctor says, or why it says nothing. */
+    /** Supplies the verdict, or fails with the reason why there is none. */
     @FunctionalInterface
     private interface Saying {
         Verdict say() throws ConsoleException;
@@ -97,7 +101,7 @@ public final class DoctorMain {
                 .run(new Invocation("trestle", typed), new Help.Screen(out));
     }
 
-    /** The same node again. */
+    /** Returns the command line that runs {@code verb} for the same node. */
     private static String program(String verb, Main.Arguments node) {
         return "trestle " + verb + (node.config() == null ? "" : " --config " + node.config())
                 + (node.data() == null ? "" : " --node " + node.data());

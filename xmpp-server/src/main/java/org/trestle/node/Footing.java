@@ -28,9 +28,11 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageFiles;
 import org.trestle.turn.net.TurnTls;
 
-/** What all other parts of a node stand on: its directory, its threads, and its place in the cluster. */
+/**
+ * The runtime that all other parts of a node depend on: the data directory, the event loops and the cluster membership.
+ */
 final class Footing {
-    /** Long enough for a machine that is busy with other things: to end and start again would only cost it more. */
+    /** This is long enough for an overloaded host, where exiting and restarting would only add load. */
     private static final Duration CLUSTER_PATIENCE = Duration.ofMinutes(5);
 
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(10);
@@ -68,16 +70,20 @@ final class Footing {
 
         CompletionStage<ClusterNode> opening =
                 ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);
-        // Other threads read the log, which is a third of a start: meanwhile this one does what needs no cluster.
+        // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
+        // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        Capabilities.described(); // for what Java has to load and link for all commands
+        Capabilities.described(); // preloads and links the classes of all commands
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
         settings = new SharedSettings(cluster.tables());
     }
 
-    /** One loop for each processor: more would only wake each other for stanzas that could have gone out together. */
+    /**
+     * Creates one event loop per processor, and at least two. More loops would only wake each other for stanzas that
+     * could have been written together.
+     */
     private static EventLoopGroup loops() {
         return Transports.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
     }
@@ -94,10 +100,10 @@ final class Footing {
             throw new StartException(cause.getMessage() == null ? cause.toString() : cause.getMessage(), cause);
         } catch (TimeoutException late) {
             throw new StartException(
-                    "the cluster's part did not answer within " + CLUSTER_PATIENCE.toSeconds() + " s", late);
+                    "the cluster module did not start or stop within " + CLUSTER_PATIENCE.toSeconds() + " s", late);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
-            throw new StartException("stopped while starting", stopping);
+            throw new StartException("interrupted during startup", stopping);
         }
     }
 }

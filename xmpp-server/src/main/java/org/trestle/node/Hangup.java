@@ -10,15 +10,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What SIGHUP asks of a program that serves: to read again what may have changed, and to open its log files anew. certbot,
- * logrotate and {@code systemctl reload} send it.
+ * Handles SIGHUP by reloading files that may have changed and reopening the log files. certbot, logrotate and
+ * {@code systemctl reload} send this signal.
  */
 final class Hangup {
     private static final Logger log = LoggerFactory.getLogger(Hangup.class);
 
     private Hangup() {}
 
-    /** Does this at each signal, on a thread of the Java platform; without it the signal would end the process. */
+    /** Runs {@code task} on a JVM thread at each signal. Without a handler, the signal would terminate the process. */
     static void each(Runnable task) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getName().equals("handle")) {
@@ -29,7 +29,7 @@ final class Hangup {
             return method.invoke(task, arguments);
         };
         try {
-            // By name: the compiler warns of these two classes, though every Java version has them (module
+            // Reflection avoids compiler warnings about these two classes, which every Java version has (module
             // jdk.unsupported).
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handlers = Class.forName("sun.misc.SignalHandler");
@@ -39,15 +39,15 @@ final class Hangup {
                             signal.getConstructor(String.class).newInstance("HUP"),
                             Proxy.newProxyInstance(Hangup.class.getClassLoader(), new Class<?>[] {handlers}, handler));
             if (handlers.getField("SIG_IGN").get(null).equals(former)) {
-                log.info("SIGHUP is ignored, as whoever started this program wants it (nohup):"
-                        + " certificates are read when they change, log files stay as they are");
+                log.info("SIGHUP is ignored because the parent process disabled it (nohup): certificates are "
+                        + "reloaded when they change, but log files are not reopened");
             }
         } catch (ReflectiveOperationException | RuntimeException unknown) {
-            log.warn("SIGHUP cannot be used here, certificates are read when they change: {}", unknown.toString());
+            log.warn("cannot handle SIGHUP; certificates are still reloaded when they change: {}", unknown.toString());
         }
     }
 
-    /** Files that were moved away are written to no longer. */
+    /** Reopens the log files, so that rotated files are no longer written to. */
     static void reopen() {
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
             return;
@@ -62,7 +62,7 @@ final class Hangup {
             try {
                 file.openFile(file.getFile());
             } catch (IOException unwritable) {
-                log.warn("the log file {} cannot be opened anew: {}", file.getFile(), unwritable.getMessage());
+                log.warn("cannot reopen the log file {}: {}", file.getFile(), unwritable.getMessage());
             }
         }
     }

@@ -13,17 +13,20 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
-/** The help of all commands where no node runs; the console's client looks for it by its name. */
+/**
+ * Provides help, manual pages and completion without a running node. The console client finds this class and its
+ * methods by reflection.
+ */
 public final class Help {
 
     private Help() {}
 
-    /** Answers what was typed as a node would, and returns the exit code. */
+    /** Prints the help that a node would print for these arguments, and returns the exit code. */
     public static int show(String program, List<String> typed, OutputStream out) throws IOException {
         return Capabilities.described().run(new Invocation(program, typed), new Screen(out));
     }
 
-    /** Writes a manual page, or what shells complete. */
+    /** Prints a manual page or the shell completion script. */
     public static int manual(String program, List<String> typed, OutputStream out) throws IOException {
         List<Verb<?>> verbs = Capabilities.described().verbs();
         String page = typed.size() < 2 ? program : typed.get(1);
@@ -33,21 +36,21 @@ public final class Help {
         } else if (Manual.PAGES.contains(page)) {
             text = new Manual(verbs).page(page);
         } else {
-            out.write(
-                    ("FAILURE: there is no page \"" + page + "\"; there are " + String.join(", ", Manual.PAGES) + "\n")
-                            .getBytes(StandardCharsets.UTF_8));
+            out.write(("FAILURE: unknown manual page \"" + page + "\"; available: " + String.join(", ", Manual.PAGES)
+                            + "\n")
+                    .getBytes(StandardCharsets.UTF_8));
             return 1;
         }
         out.write(text.getBytes(StandardCharsets.UTF_8));
         return 0;
     }
 
-    /** Writes all of that into a folder such as {@code /usr/share}, for packages. */
+    /** Writes all manual pages and completion scripts under a directory such as {@code /usr/share}, for packaging. */
     public static void main(String[] folder) throws IOException {
         new ManualFiles(Capabilities.described().verbs()).write(Path.of(folder[0]));
     }
 
-    /** Shows text, and has nothing else. */
+    /** An output-only terminal, which cannot read files or prompt. */
     record Screen(OutputStream stream) implements Terminal {
         @Override
         public void out(String text) throws IOException {

@@ -14,7 +14,7 @@ import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 
-/** What Tab offers for an argument, as far as this node can say it at once. */
+/** Supplies argument values for tab completion, from what this node knows without waiting. */
 record KnownValues(
         Cluster cluster, Operators operators, CallBridges callBridges, SharedSettings settings, FileArea files)
         implements Suggestions.Values {

@@ -20,26 +20,26 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.logs.Logs;
 import org.trestle.node.shell.Typed;
 
-/** {@code trestle run}: one node until it is told to stop. */
+/** The entry point of {@code trestle run}, which runs one node until it is stopped. */
 public final class Main {
     static {
-        // Before any other class is there: libraries name their files with the digits of the default locale.
+        // This must run before other classes load, because libraries use the default locale's digits in file names.
         Locale.setDefault(Locale.ROOT);
     }
 
     private static final Logger log = LoggerFactory.getLogger(Main.class);
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]
-              --config FILE  the node's configuration; without one, the defaults of reference.conf
-              --node DIR     its data directory; default: what the configuration says, $TRESTLE_NODE, /var/lib/trestle
+              --config FILE  the node's configuration; without one, the defaults of reference.conf apply
+              --node DIR     the data directory; default: from the configuration, $TRESTLE_NODE, /var/lib/trestle
             """;
 
     private Main() {}
 
-    /** What the command line says. */
+    /** The parsed command line. */
     record Arguments(@Nullable Path config, @Nullable Path data) {
 
-        /** @param usage what is said to whoever types something else */
+        /** Parses the options; {@code usage} is appended to error messages. */
         static Arguments of(List<String> words, String usage) throws ConfigurationException {
             Path config = null;
             Path data = null;
@@ -48,10 +48,10 @@ public final class Main {
                 int equals = word.startsWith("--") ? word.indexOf('=') : -1;
                 String name = equals < 0 ? word : word.substring(0, equals);
                 if (!name.equals("--config") && !name.equals("--node")) {
-                    throw new ConfigurationException("there is no option " + word + "\n" + usage);
+                    throw new ConfigurationException("unknown option " + word + "\n" + usage);
                 }
                 if (equals < 0 && ++i == words.size()) {
-                    throw new ConfigurationException(name + " wants a name after it\n" + usage);
+                    throw new ConfigurationException(name + " needs a value\n" + usage);
                 }
                 Path value = path(equals < 0 ? words.get(i) : word.substring(equals + 1));
                 config = name.equals("--config") ? value : config;
@@ -69,17 +69,20 @@ public final class Main {
         System.exit(orEnd(() -> run(typed(words), utf8(FileDescriptor.out), utf8(FileDescriptor.err))));
     }
 
-    /** A program that fails in a way nobody thought of ends, too: its other threads would keep it there, and serve nobody. */
+    /**
+     * Runs the program, and returns exit code 1 after an unexpected exception. Otherwise the remaining threads would
+     * keep a process alive that serves no clients.
+     */
     static int orEnd(IntSupplier program) {
         try {
             return program.getAsInt();
         } catch (RuntimeException | Error ours) {
-            log.error("this program ends because of a mistake of ours", ours);
+            log.error("exiting because of an internal error", ours);
             return 1;
         }
     }
 
-    /** What was typed, whatever the locale is. */
+    /** Returns the command-line arguments, decoded independently of the locale. */
     static List<String> typed(String[] words) {
         try {
             return Typed.words(words);
@@ -92,13 +95,14 @@ public final class Main {
         return new PrintStream(new FileOutputStream(stream), true, StandardCharsets.UTF_8);
     }
 
-    /** A file that the node, and the libraries in it, can open by its name. */
+    /** Converts a file name to a path that the node and its libraries can open. */
     static Path path(String name) throws ConfigurationException {
         try {
             return Path.of(name);
         } catch (InvalidPathException lost) {
-            throw new ConfigurationException(name + ": this Java cannot name such a file, because its locale is "
-                    + "not UTF-8; start it with LC_ALL=C.UTF-8, as bin/trestle does");
+            throw new ConfigurationException(
+                    name + ": Java cannot represent this file name because its locale is not UTF-8; start it "
+                            + "with LC_ALL=C.UTF-8, as bin/trestle does");
         }
     }
 
@@ -117,7 +121,7 @@ public final class Main {
         }
         Logs.set(config.node().log());
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
-            System.setProperty("io.netty.handler.ssl.noOpenSsl", "true"); // between nodes, too
+            System.setProperty("io.netty.handler.ssl.noOpenSsl", "true"); // also applies to connections between nodes
         }
         return run(config, err);
     }
@@ -139,7 +143,7 @@ public final class Main {
             stopped.await();
             return 0;
         } catch (StartException failed) {
-            err.println("trestle: this node does not start: " + failed.getMessage());
+            err.println("trestle: cannot start the node: " + failed.getMessage());
             return 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

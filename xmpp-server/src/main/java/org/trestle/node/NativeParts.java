@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where libraries unpack their native parts (sockets, BoringSSL, ICMP errors): the temporary directory, or another one where
- * the system runs no code from there, as hardened machines have it. To be asked before the first of them is used.
+ * Chooses where libraries unpack their native code (sockets, BoringSSL, ICMP errors). This is the temporary directory,
+ * unless that is mounted noexec, as on hardened hosts. Must run before the first native library is loaded.
  */
 final class NativeParts {
-    /** Netty's own; JNA is told the same. */
+    /** Netty's system property; JNA is given the same directory. */
     static final String PROPERTY = "io.netty.native.workdir";
 
     private static final Logger log = LoggerFactory.getLogger(NativeParts.class);
@@ -25,9 +25,9 @@ final class NativeParts {
     private NativeParts() {}
 
     /**
-     * Chooses a directory for this process, unless the operator has.
+     * Chooses a directory for this process, unless the operator has set one.
      *
-     * @param data of the node, or of the relay's configuration
+     * @param data the data directory of the node or of the standalone relay
      */
     static void place(Path data) {
         if (System.getProperty(PROPERTY) != null) {
@@ -38,20 +38,20 @@ final class NativeParts {
         Path found = first(List.of(usual, data.resolve("native"), home));
         if (found == null) {
             log.warn(
-                    "no code can be run from {} (mounted noexec?), {} or {}, where native parts of libraries are"
-                            + " unpacked: the TURN relay cannot start, and XMPP is slower. Name a directory where it can:"
-                            + " TRESTLE_JAVA_OPTS=-D{}=DIR",
+                    "cannot execute native libraries from {} (mounted noexec?), {} or {}: the TURN relay "
+                            + "cannot start, and XMPP is slower. Set a directory that allows execution: "
+                            + "TRESTLE_JAVA_OPTS=-D{}=DIR",
                     usual,
                     data,
                     home,
                     PROPERTY);
         } else if (!found.equals(usual)) {
             System.setProperty(PROPERTY, found.toString());
-            log.info("native parts of libraries are unpacked in {}, because no code can be run from {}", found, usual);
+            log.info("native libraries are unpacked in {}, because they cannot be executed from {}", found, usual);
         }
     }
 
-    /** The first of {@code directories} that code can be run from; null when it can from none. */
+    /** Returns the first of {@code directories} that allows execution, or null if none does. */
     static @Nullable Path first(List<Path> directories) {
         for (Path directory : directories) {
             if (runsCode(directory)) {
@@ -68,13 +68,13 @@ final class NativeParts {
             }
             Path probe = Files.createTempFile(directory, "trestle", ".so", OWNERS);
             try {
-                // On a file system that is mounted noexec this is false, whatever the file's own permissions say.
+                // On a file system that is mounted noexec, this is false regardless of the file's permissions.
                 return Files.isExecutable(probe);
             } finally {
                 Files.delete(probe);
             }
         } catch (IOException | UnsupportedOperationException unusable) {
-            log.debug("no native parts in {}: {}", directory, unusable.toString());
+            log.debug("cannot use {} for native libraries: {}", directory, unusable.toString());
             return false;
         }
     }

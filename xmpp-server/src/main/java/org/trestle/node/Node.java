@@ -11,7 +11,7 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.ConsoleServer;
 
-/** A whole node: builds its parts in order, hands each what it needs, and stops them in reverse order. */
+/** A complete node. It builds and wires its parts in order, and stops them in reverse order. */
 final class Node implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Node.class);
 
@@ -26,7 +26,7 @@ final class Node implements AutoCloseable {
         this.config = options.node();
     }
 
-    /** Starts a node, or fails with everything stopped that had been started. */
+    /** Starts a node. On failure, everything that had already started is stopped. */
     static Node start(NodeOptions options) throws StartException {
         Node node = new Node(options);
         try {
@@ -41,7 +41,7 @@ final class Node implements AutoCloseable {
         }
     }
 
-    /** Certificates may have been renewed. From any thread. */
+    /** Reloads the certificates, in case they have been renewed. Thread-safe. */
     void renew() {
         renewal.run();
     }
@@ -72,7 +72,7 @@ final class Node implements AutoCloseable {
                     services.xmpp.renew();
                 },
                 footing.metrics);
-        started.add("renewal of certificates", certificates);
+        started.add("certificate reloading", certificates);
         renewal = () -> {
             certificates.now();
             services.acme.now();
@@ -88,7 +88,7 @@ final class Node implements AutoCloseable {
                 (typed, terminal) -> administration.commands.run(typed, new KeptFiles(terminal, footing.files)));
         started.add("console", console);
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
-        readiness.begin(); // last: who reads READY may type a command at once
+        readiness.begin(); // last, because a script that sees READY may run a command immediately
     }
 
     @Override

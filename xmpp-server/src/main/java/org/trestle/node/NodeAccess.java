@@ -26,7 +26,7 @@ import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
 import org.trestle.xmpp.server.DeletedNameCleanup;
 
-/** Who may log in to a node, and how that is proved. */
+/** Builds a node's account stores and authentication mechanisms. */
 final class NodeAccess {
     private static final int MAX_CLEANUP_TASKS = 1024;
 
@@ -83,7 +83,10 @@ final class NodeAccess {
                 new DefaultThreadFactory("trestle-account-cleanup", true));
     }
 
-    /** The domain of the configuration counts from the start, though it is committed only when there is a leader. */
+    /**
+     * Returns the served domains. The configured domain counts from startup, although it is committed only once there
+     * is a leader.
+     */
     private static List<String> served(SharedSettings settings, NodeConfig config) {
         List<String> names = settings.domainNames();
         String configured = config.domain();

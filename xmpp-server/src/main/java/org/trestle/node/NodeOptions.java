@@ -18,10 +18,10 @@ import org.trestle.node.web.WebConfig;
 import org.trestle.node.xmpp.XmppConfig;
 
 /**
- * A node's configuration, complete and checked: what is general, and what each capability reads of its own. {@code
- * reference.conf} says what each option means.
+ * A node's complete, validated configuration: the general options and those of each capability. {@code reference.conf}
+ * documents each option.
  *
- * @param given what the file says, for whoever helps; without secrets
+ * @param given the options that the file sets, without secrets, for support bundles
  */
 record NodeOptions(
         NodeConfig node,
@@ -35,10 +35,10 @@ record NodeOptions(
         Map<String, String> given) {
 
     /**
-     * The configuration, with defaults for all that the file does not say.
+     * Loads the configuration, with defaults for the options that the file omits.
      *
      * @param file the file, or null for defaults only
-     * @param data the data directory that the command line names, or null: it wins over the file's
+     * @param data the data directory from the command line, which overrides the file; may be null
      */
     static NodeOptions load(@Nullable Path file, @Nullable Path data) throws ConfigurationException {
         Options options = ConfigFile.read(file);
@@ -69,9 +69,7 @@ record NodeOptions(
                                 turn.port(),
                                 turn.tlsPort())
                         .anyMatch(port -> port == listen.shared())) {
-            throw options.wrong(
-                    "trestle.listen.shared",
-                    "null, or a port of its own: no other one of this file may have the number");
+            throw options.wrong("trestle.listen.shared", "null, or a port that no other option in this file uses");
         }
     }
 }

@@ -39,7 +39,7 @@ import org.trestle.turn.policy.Network;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.session.ReservedAddresses;
 
-/** What a node is there for: XMPP and the relay, with the certificates that they show. */
+/** Builds a node's services, XMPP and the TURN relay, and their certificates. */
 final class NodeServices {
     final NodeChanges changes;
     final Resolver resolver;
@@ -145,6 +145,6 @@ final class NodeServices {
                         () -> changes.later(xmpp::renew),
                         timers::now),
                 footing.metrics);
-        started.add("orders of certificates", acme);
+        started.add("ACME client", acme);
     }
 }

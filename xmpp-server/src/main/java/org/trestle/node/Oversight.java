@@ -28,7 +28,7 @@ import org.trestle.node.watch.Bridges;
 import org.trestle.node.watch.Counters;
 import org.trestle.node.watch.Watch;
 
-/** How a node knows what is wrong: alarms, what it watches, its journal, and what it finds out when it is asked. */
+/** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
 final class Oversight {
     final Syslog syslog;
     final Alarms alarms;
@@ -43,7 +43,7 @@ final class Oversight {
         Timers timers = footing.timers;
         SharedSettings settings = footing.settings;
         OtherRelayAlarms ofOthers = new OtherRelayAlarms(services.others, timers);
-        started.add("other relays", ofOthers);
+        started.add("external TURN server alarms", ofOthers);
         ofOthers.begin();
         syslog = new Syslog(config.node().name());
         Clocks clocks = new Clocks(config.node().name(), new Everyone(cluster), timers::now);

@@ -21,11 +21,11 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.Typed;
 
 /**
- * Has certificates read again when their files change, and once a day: a self-signed one is made anew before its end, and
- * whoever has to renew another one is reminded.
+ * Reloads certificates when their files change, and once a day. The daily run regenerates a self-signed certificate
+ * before it expires, and reminds the operator to renew any other certificate.
  */
 final class Renewal implements AutoCloseable {
-    /** Between two looks, which cost some microseconds. */
+    /** The interval between checks of the files. A check takes a few microseconds. */
     static final Duration LOOK = Duration.ofSeconds(2);
 
     private static final Logger log = LoggerFactory.getLogger(Renewal.class);
@@ -36,14 +36,14 @@ final class Renewal implements AutoCloseable {
     private final Runnable renew;
     private final FileWatch watch;
 
-    /** Its own thread: a file may be on a disk that does not answer. */
+    /** A dedicated thread, because a file may be on an unresponsive disk. */
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread made = new Thread(task, "certificates");
         made.setDaemon(true);
         return made;
     });
 
-    /** @param renew reads all certificates again, in turn of the node's changes */
+    /** Creates the watcher. {@code renew} reloads all certificates, and runs on the thread of {@link NodeChanges}. */
     Renewal(NodeOptions options, NodeChanges changes, Runnable renew, MeterRegistry registry) {
         this.monitor = new TaskMonitor("certificate-file-watch", registry);
         this.options = options;
@@ -68,11 +68,11 @@ final class Renewal implements AutoCloseable {
         }
     }
 
-    /** Without waiting for a change; from any thread. */
+    /** Reloads the certificates even if no file has changed. Thread-safe. */
     void now() {
         changes.later(() -> {
             renew.run();
-            log.info("the files of certificates were read again");
+            log.info("certificate files reloaded");
         });
     }
 
@@ -92,7 +92,7 @@ final class Renewal implements AutoCloseable {
         return files;
     }
 
-    /** Those that are named, of a key, a certificate and a bundle. */
+    /** Returns the key, certificate and bundle files that are configured. */
     static List<Path> files(NodeConfig.Tls tls) {
         return Stream.of(tls.key(), tls.certificate(), tls.bundle())
                 .filter(Objects::nonNull)

@@ -6,16 +6,19 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import org.jspecify.annotations.Nullable;
 
-/** A file of the operator's with passwords in it. */
+/** Checks the permissions of a configuration file that contains passwords. */
 final class SecretFile {
     private SecretFile() {}
 
-    /** What the operator should read about who can read {@code file}; null when that is nobody else. */
+    /** Returns a warning for the operator if {@code file} is world-readable, and otherwise null. */
     static @Nullable String complaint(Path file) {
         return complaint(file, System.getProperty("user.name"));
     }
 
-    /** @param user whom the program runs as, who still has to read it then */
+    /**
+     * Returns the warning or null. {@code user} is the user of this process, which must still be able to read the file
+     * after the suggested fix.
+     */
     static @Nullable String complaint(Path file, String user) {
         boolean own;
         try {
@@ -24,10 +27,10 @@ final class SecretFile {
             }
             own = Files.getOwner(file).getName().equals(user);
         } catch (IOException | UnsupportedOperationException unknown) {
-            // Where files have no such permissions, there is nothing to say about them.
+            // There is nothing to check on a file system without POSIX permissions.
             return null;
         }
-        return "every user of this machine can read " + file + ", and there are passwords in it; type \""
+        return "every user of this host can read " + file + ", which contains passwords; run \""
                 + (own ? "" : "chown " + user + " " + file + " && ") + "chmod o-r " + file + "\"";
     }
 }

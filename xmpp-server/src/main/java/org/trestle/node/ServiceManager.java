@@ -5,18 +5,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd that this program serves, where its unit waits for that ({@code Type=notify}): then "systemctl start" ends when
- * commands are answered, and fails when the program does not start. Java cannot write to the kind of socket that systemd reads.
+ * Notifies systemd that the program is ready, if its unit has {@code Type=notify}. "systemctl start" then returns when
+ * commands are accepted, and fails if startup fails. This runs {@code systemd-notify}, because Java cannot write to a
+ * Unix datagram socket.
  */
 final class ServiceManager {
     private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
 
-    /** Of sysexits.h. */
+    /** Defined in sysexits.h. */
     private static final int EX_CONFIG = 78;
 
     private ServiceManager() {}
 
-    /** The exit code for a configuration that is refused: 1, unless a unit wants to tell it from what another start may cure. */
+    /**
+     * Returns the exit code for an invalid configuration. It is 1, unless the unit asks for a distinct code in order
+     * not to restart in vain.
+     */
     static int wrongConfiguration() {
         return "1".equals(System.getenv("TRESTLE_EX_CONFIG")) ? EX_CONFIG : 1;
     }
@@ -32,7 +36,7 @@ final class ServiceManager {
                     .onExit()
                     .thenAccept(ended -> {
                         if (ended.exitValue() != 0) {
-                            complain("systemd-notify ended with " + ended.exitValue());
+                            complain("systemd-notify exited with status " + ended.exitValue());
                         }
                     });
         } catch (IOException missing) {
@@ -41,6 +45,9 @@ final class ServiceManager {
     }
 
     private static void complain(String why) {
-        log.warn("systemd does not hear that this program serves, and will end it: {}; give its unit Type=exec", why);
+        log.warn(
+                "cannot notify systemd that startup is complete, so it will stop this program: {}; "
+                        + "set Type=exec in the unit",
+                why);
     }
 }

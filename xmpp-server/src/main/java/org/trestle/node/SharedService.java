@@ -36,7 +36,7 @@ import org.trestle.node.xmpp.XmppOptions;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.turn.net.TurnTls;
 
-/** The port that HTTPS, XMPP and TURN share on this node, whichever of them runs at a moment. */
+/** Runs the port that HTTPS, XMPP and TURN share on this node, regardless of which of them are currently running. */
 final class SharedService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SharedService.class);
 
@@ -44,7 +44,7 @@ final class SharedService implements Capability {
     private final List<SharedPort> ports = new ArrayList<>();
     private final List<Meter> meters = new ArrayList<>();
 
-    /** What it works with. */
+    /** The dependencies. */
     record Parts(
             NodeOptions config,
             EventLoopGroup loops,
@@ -61,7 +61,7 @@ final class SharedService implements Capability {
         this.parts = parts;
     }
 
-    /** The ports that it needs; none when the configuration names none. */
+    /** Returns the ports to bind; none if no shared port is configured. */
     static List<Ports.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
         if (listen.shared() == 0) {
             return List.of();
@@ -76,7 +76,7 @@ final class SharedService implements Capability {
         return "shared port";
     }
 
-    /** Listens wherever the node does, when the configuration names such a port. */
+    /** Opens the port on the node's listen addresses, if a shared port is configured. */
     @Override
     public void begin() throws ConsoleException {
         NodeConfig.Listen listen = parts.config().node().listen();
@@ -119,8 +119,7 @@ final class SharedService implements Capability {
                             parts.gate()),
                     parts.options().buffers());
         } catch (SSLException unusable) {
-            throw new ConsoleException(
-                    "TLS cannot be spoken with clients of the relay: " + unusable.getMessage(), unusable);
+            throw new ConsoleException("cannot initialize TLS for TURN clients: " + unusable.getMessage(), unusable);
         }
     }
 
@@ -149,7 +148,7 @@ final class SharedService implements Capability {
                 .register(parts.metrics()));
     }
 
-    /** Closes the port; connections that XMPP or the relay has taken end with them. */
+    /** Closes the port. Connections that were handed to XMPP or the relay stay open until that service stops. */
     @Override
     public void close() {
         ports.forEach(SharedPort::close);

@@ -1,6 +1,6 @@
 package org.trestle.node;
 
-/** A node that cannot start; the message says what is in the way, why, and what to do. */
+/** Thrown when a node cannot start. The message states the cause and the remedy. */
 final class StartException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,7 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a node has started so far. */
+/** The parts of a node that have started, so that they can be stopped in reverse order. */
 final class Started implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Started.class);
 
@@ -17,7 +17,7 @@ final class Started implements AutoCloseable {
         steps.push(new Step(name, stop));
     }
 
-    /** Stops everything, the last started first; what fails to stop is logged and left. */
+    /** Stops all parts in reverse order. A failure is logged and does not prevent the others from stopping. */
     @Override
     public void close() {
         while (!steps.isEmpty()) {
@@ -25,8 +25,8 @@ final class Started implements AutoCloseable {
             try {
                 step.stop().close();
             } catch (Exception failed) {
-                // The last resort of stopping: the other parts still have to stop.
-                log.warn("{} did not stop in good order: {}", step.name(), failed.toString());
+                // Catch everything, because the other parts still have to stop.
+                log.warn("{} did not stop gracefully: {}", step.name(), failed.toString());
             }
         }
     }

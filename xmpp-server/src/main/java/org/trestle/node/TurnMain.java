@@ -44,18 +44,21 @@ import org.trestle.turn.credentials.CredentialBook;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.relay.Alternates;
 
-/** {@code trestle turn --config FILE}: the relay alone, with the users and keys of its file. */
+/**
+ * The entry point of {@code trestle turn --config FILE}, which runs a standalone TURN relay with the users and keys in
+ * its configuration file.
+ */
 public final class TurnMain {
     static {
-        Locale.setDefault(Locale.ROOT); // as Main
+        Locale.setDefault(Locale.ROOT); // see Main
     }
 
     private static final Logger log = LoggerFactory.getLogger(TurnMain.class);
     private static final long PATIENCE_SECONDS = 10;
     private static final String USAGE = """
-        trestle turn --config FILE
-          --config FILE  the relay's configuration: trestle.turn { … }; users and keys are in it, too
-        """;
+            trestle turn --config FILE
+              --config FILE  the relay's configuration, including users and keys: trestle.turn { … }
+            """;
 
     private TurnMain() {}
 
@@ -83,7 +86,7 @@ public final class TurnMain {
             serve(config);
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException wrong) {
-            err.println("trestle: the relay does not start: " + wrong.getMessage());
+            err.println("trestle: cannot start the relay: " + wrong.getMessage());
             return wrong instanceof ConfigurationException ? ServiceManager.wrongConfiguration() : 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
@@ -115,7 +118,7 @@ public final class TurnMain {
                 : Preflight.of(config.node()).objections(keys.own(), null, Instant.now());
         if (!objections.isEmpty()) {
             log.warn(
-                    "clients refuse the certificate {}: {}",
+                    "clients will reject the certificate {}: {}",
                     keys.own().certificateFile(),
                     String.join("; ", objections));
         }
@@ -144,14 +147,14 @@ public final class TurnMain {
         }
     }
 
-    /** The files of the certificate may have new content; when that cannot be used, the old one goes on. */
+    /** Reloads the certificate files. If their new content is unusable, the old certificate stays in use. */
     private static void renew(IdentitySource source, ServerKeys keys) {
         ServerIdentity before = keys.own();
         ServerIdentity now = source.renew(null, before, null);
         if (!now.equals(before)) {
             keys.replace(now, Map.of());
             log.info(
-                    "the certificate {} was read again; it is valid until {}",
+                    "reloaded the certificate {}; it is valid until {}",
                     now.certificateFile(),
                     now.certificate().getNotAfter().toInstant());
         }
@@ -182,7 +185,7 @@ public final class TurnMain {
         CredentialBook users = CredentialBook.of(turn.users());
         CredentialBook book = new CredentialBook(users.users(), turn.keys(), Map.of());
         if (turn.users().isEmpty() && turn.keys().isEmpty()) {
-            log.warn("nobody may use this relay: trestle.turn.users and trestle.turn.keys are empty");
+            log.warn("no client can use this relay: trestle.turn.users and trestle.turn.keys are empty");
         }
         return Await.part(
                 NodeRelay.start(
@@ -199,7 +202,10 @@ public final class TurnMain {
                 "its ports did not open within " + PATIENCE_SECONDS + " s");
     }
 
-    /** What the configuration names, else a fresh self-signed one for the addresses of the plan. */
+    /**
+     * Returns the source of the configured certificate, or else of a new self-signed certificate for the relay's
+     * addresses.
+     */
     private static IdentitySource source(NodeOptions config, RelayPlan plan) throws PkiException {
         NodeConfig.Tls tls = config.turn().tls();
         ServerIdentity made = tls.key() == null ? selfSigned(plan) : null;

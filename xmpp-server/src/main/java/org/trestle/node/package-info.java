@@ -1,4 +1,7 @@
-/** The runnable node: reads the configuration, builds the parts in order, stops them in reverse. */
+/**
+ * The entry points and assembly of a node: reads the configuration, builds the parts in order, and stops them in
+ * reverse order.
+ */
 @NullMarked
 package org.trestle.node;
 

@@ -48,7 +48,7 @@ import org.trestle.node.pki.Concern;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.Preflight;
 
-/** Two nodes of one cluster, and an authority that asks now the one, now the other. */
+/** Tests ACME with two nodes of one cluster and a CA that alternates its validation requests between them. */
 @Timeout(120)
 final class AcmeTest {
     private static final Preflight PREFLIGHT = new Preflight(ServerTls.Provider.AUTO, null);
@@ -81,7 +81,7 @@ final class AcmeTest {
         return Instant.now().plus(later);
     }
 
-    /** One node's port, without any other service of a node. */
+    /** Opens one node's port, without the node's other services. */
     private int listen() throws Exception {
         Challenges challenges = new Challenges(node.cluster().tables(), this::now);
         HttpServer web = new HttpServer(new HttpServer.Settings(
@@ -110,7 +110,7 @@ final class AcmeTest {
         return orders(node.cluster(), way, names);
     }
 
-    /** The same cluster, seen from another of its nodes. */
+    /** Returns the same cluster as seen from its second node. */
     private Cluster fromTheSecond() {
         Cluster first = node.cluster();
         return (Cluster) Proxy.newProxyInstance(

@@ -48,7 +48,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
-/** Certificates of authorities, installed from an operator's folders. */
+/** Tests installing CA-issued certificates from an operator's directories. */
 final class CertificateFilesTest {
     private final StringBuilder shown = new StringBuilder();
 
@@ -58,7 +58,7 @@ final class CertificateFilesTest {
     @TempDir
     Path folder;
 
-    /** A folder on the way to the operator's files, for the node. */
+    /** A directory in the path to the operator's files, as the node sees it. */
     private String hidden = "";
 
     private FakeNode node;
@@ -173,7 +173,10 @@ final class CertificateFilesTest {
         assertNull(source.concern(), "many delete files that are installed");
     }
 
-    /** As certbot's folder is for the node's user. A link to itself is closed to root, too, as whom tests may run. */
+    /**
+     * The node's user typically cannot read certbot's directory. A symbolic link to itself simulates that even when
+     * tests run as root.
+     */
     @Test
     void filesThatTheNodeCannotSeeAreNotFollowedAndThatIsTold() throws Exception {
         live("a", "example.com");
@@ -267,7 +270,7 @@ final class CertificateFilesTest {
                 shown.toString());
     }
 
-    /** The records that "dns expected" prints lead to this name. */
+    /** The records that "dns expected" prints point to this name. */
     @Test
     void theNameOfANodeWithAnAddressAloneIsMissedToo() throws Exception {
         node.host = null;
@@ -392,7 +395,7 @@ final class CertificateFilesTest {
         return node.commands().run(new Invocation(words.get(0), words.subList(1, words.size())), new Operator());
     }
 
-    /** Stands in the folder, without a keyboard. */
+    /** A terminal whose working directory is the test folder, and which cannot prompt. */
     private final class Operator implements Terminal {
         @Override
         public void out(String text) {

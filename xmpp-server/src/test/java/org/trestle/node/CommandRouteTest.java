@@ -33,7 +33,7 @@ import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.api.Desk;
 import org.trestle.node.web.login.TestPeople;
 
-/** Commands over HTTP, on a node of one process. */
+/** Tests commands over HTTP against an in-process node. */
 @Timeout(120)
 final class CommandRouteTest {
     private final Desk desk = new Desk(1);
@@ -141,7 +141,7 @@ final class CommandRouteTest {
                 200,
                 post("xmpp/user/add", "{\"jid\":\"bob@example.com\",\"password\":\" p w \"}")
                         .statusCode());
-        assertRefused(409, "exists already", post("xmpp/user/add", "{\"jid\":\"bob@example.com\",\"password\":\"x\"}"));
+        assertRefused(409, "already exists", post("xmpp/user/add", "{\"jid\":\"bob@example.com\",\"password\":\"x\"}"));
         assertRefused(400, "\"password\" is missing", post("xmpp/user/add", "{\"jid\":\"carol@example.com\"}"));
         assertRefused(400, "\"jid\" is missing", post("xmpp/user/add", "{}"));
         assertRefused(
@@ -204,13 +204,13 @@ final class CommandRouteTest {
         assertTrue(node.accounts().exists("dora@example.com"));
     }
 
-    /** A file of the node as a field of a form. */
+    /** Returns one of the node's files, encoded as a form field. */
     private String kept(String name) throws Exception {
         return URLEncoder.encode(
                 new String(node.files().read(name), StandardCharsets.US_ASCII), StandardCharsets.UTF_8);
     }
 
-    /** Programs read one form of errors, whoever has found what is wrong. */
+    /** Errors have the same format regardless of which layer detects them. */
     @Test
     void whatDoesNotGetHereIsRefusedInTheSameForm() throws Exception {
         String much = "POST /api/v2/xmpp/user/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
@@ -224,7 +224,7 @@ final class CommandRouteTest {
                 refusal("GET /api/v2/xmpp HTTP/1.1\r\n\r\n"));
     }
 
-    /** Status and sentence of the answer to these bytes. */
+    /** Sends a raw request, and returns the status code and error message of the response. */
     private String refusal(String request) throws Exception {
         String[] answer = door.say(request).split("\r\n\r\n", 2);
         assertTrue(answer[0].toLowerCase(Locale.ROOT).contains("content-type: application/json"), answer[0]);

@@ -2,7 +2,7 @@ package org.trestle.node;
 
 import java.security.SecureRandom;
 
-/** Counts up instead of surprising: the same secrets in each run. */
+/** A predictable random source that counts up, so that secrets are the same in every run. */
 final class CountingRandom extends SecureRandom {
     private static final long serialVersionUID = 1L;
     private int next;

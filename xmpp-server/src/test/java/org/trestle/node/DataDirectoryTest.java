@@ -23,9 +23,9 @@ final class DataDirectoryTest {
             assertEquals(PosixFilePermissions.fromString("rwx------"), Files.getPosixFilePermissions(path));
             StartException refused = assertThrows(StartException.class, () -> DataDirectory.take(path));
             assertEquals(
-                    "another node runs in " + path + " (process "
+                    "another node is running in " + path + " (process "
                             + ProcessHandle.current().pid()
-                            + "): stop it first, or give this one another directory (--node DIR, or trestle.data)",
+                            + "): stop it first, or use another directory (--node DIR, or trestle.data)",
                     refused.getMessage());
         }
         DataDirectory.take(path).close();

@@ -35,10 +35,10 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 
 /**
- * The console's output, word for word: each file of {@code src/test/dialogues/console} is a session with a node. After
- * {@code $} stands what is typed, after {@code <} what is typed when the command asks, then what is shown; {@code !} stands
- * before a command that must fail, {@code = 2} before one whose exit code is 2, and {@code #} before what the node is told between commands. With
- * {@code -Dtrestle.golden=write} the files are written anew.
+ * Checks the console's exact output. Each file in {@code src/test/dialogues/console} is a session with a node.
+ * {@code $} precedes a command and {@code <} the reply to a prompt; the output follows. {@code !} precedes a command
+ * that must fail, {@code = 2} one whose exit code is 2, and {@code #} a directive that changes the fake node between
+ * commands. {@code -Dtrestle.golden=write} regenerates the files.
  */
 final class DialoguesTest {
     private static final Path DIALOGUES = Path.of("src/test/dialogues/console");
@@ -54,7 +54,7 @@ final class DialoguesTest {
         }
     }
 
-    /** What stands behind an answer may change; no command may answer anything that is not written down here. */
+    /** Every command must appear in a dialogue, so that no change of its output goes unnoticed. */
     @Test
     void everyCommandAnswersInTextAndInJson() throws IOException {
         Commands commands = new FakeNode(data).commands();
@@ -186,7 +186,7 @@ final class DialoguesTest {
         }
     }
 
-    /** What is typed in a line. Words are between spaces; quotes keep some together. */
+    /** Parses a command line. Spaces separate words, except inside double quotes. */
     private static Invocation invocation(String line) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
@@ -204,7 +204,7 @@ final class DialoguesTest {
         return new Invocation(words.get(0), words.subList(1, words.size()));
     }
 
-    /** The operator's side. */
+    /** A terminal that records output and answers prompts from the dialogue. */
     private static final class Recorder implements Terminal {
         private final Path directory;
         private final Deque<String> answers;

@@ -27,7 +27,7 @@ import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.Subject;
 
-/** Where no node runs, the first line says why; and nothing is changed. */
+/** When no node is running, the doctor's first line gives the cause, and nothing is modified. */
 final class DoctorMainTest {
     @TempDir
     Path directory;
@@ -69,7 +69,7 @@ final class DoctorMainTest {
     @Test
     void aNodeThatJustDoesNotRun() throws IOException {
         String told = ask("");
-        first("FAILURE: no node runs in " + data, told);
+        first("FAILURE: no node is running in " + data, told);
         assertTrue(told.contains("start it: \"trestle run --config "), told);
         try (Stream<Path> files = Files.list(data)) {
             assertEquals(0, files.count(), "nothing was made");
@@ -88,25 +88,23 @@ final class DoctorMainTest {
     void whoTypesAnOptionThatIsNotThereIsToldSoAndNothingElse() throws IOException {
         String told = ask("", "--confg=other.conf");
         assertTrue(
-                told.startsWith(
-                        "FAILURE: there is no option --confg=other.conf; usage: trestle doctor [--config FILE]"),
+                told.startsWith("FAILURE: unknown option --confg=other.conf; usage: trestle doctor [--config FILE]"),
                 told);
-        assertTrue(!told.contains("people can log in\n"), told);
-        assertTrue(
-                ask("", "--confg", "--json").startsWith("{\"success\":false,\"error\":\"there is no option --confg"));
+        assertTrue(!told.contains("users can log in\n"), told);
+        assertTrue(ask("", "--confg", "--json").startsWith("{\"success\":false,\"error\":\"unknown option --confg"));
     }
 
     @Test
     void programsReadTheSame() throws IOException {
         String told = ask("", "--json");
-        assertTrue(told.startsWith("{\"success\":false,\"cause\":\"no node runs in "), told);
+        assertTrue(told.startsWith("{\"success\":false,\"cause\":\"no node is running in "), told);
     }
 
     @Test
     void aPortIsTaken() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             first(
-                    "port " + other.getLocalPort() + " (clients) of 127.0.0.1 is taken",
+                    "port " + other.getLocalPort() + " (clients) on 127.0.0.1 is in use",
                     ask("listen.client = " + other.getLocalPort()));
         }
     }
@@ -120,7 +118,7 @@ final class DoctorMainTest {
     void aFileOfTheDataDirectoryCannotBeRead() throws IOException {
         Path closed = Files.writeString(data.resolve("node.key"), "secret");
         Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("---------"));
-        if (Files.getOwner(data).getName().equals("root")) { // from whom nothing is hidden
+        if (Files.getOwner(data).getName().equals("root")) { // root can read every file
             var nobody = data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
             Files.setOwner(data, nobody);
             Files.setOwner(closed, nobody);
@@ -140,7 +138,7 @@ final class DoctorMainTest {
         Files.write(directory.resolve("a.key"), PemText.write(made.key()));
         Files.write(directory.resolve("a.crt"), PemText.write(made.certificate()));
         String told = ask("tls { key = a.key, certificate = a.crt }");
-        first("no node runs in", told);
+        first("no node is running in", told);
         assertTrue(told.contains("it is for a.example.net, not for example.com"), told);
     }
 }

@@ -44,7 +44,10 @@ import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Whatever operators of the older product had to find with three consoles and a packet capture is named in the first line. */
+/**
+ * The doctor's first line names each problem that operators of the legacy product had to find with three consoles and a
+ * packet capture.
+ */
 final class DoctorTest {
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
 
@@ -61,7 +64,7 @@ final class DoctorTest {
         node.zones.server("10.61.7.53", FakeZones.right());
     }
 
-    /** With the third node, too. */
+    /** Returns the status with all nodes up. */
     private static ClusterStatus up(ClusterStatus status) {
         return with(
                 status,
@@ -90,7 +93,7 @@ final class DoctorTest {
         return terminal.shown();
     }
 
-    /** The first line says this, and which of the three questions is answered with no. */
+    /** Asserts the cause in the first line, and which of the three server functions are reported as failing. */
     private void names(String cause, String... stopped) throws Exception {
         String told = ask(stopped.length == 0 ? 0 : 1);
         String first = told.lines().findFirst().orElse("");
@@ -104,15 +107,15 @@ final class DoctorTest {
                 told);
     }
 
-    private static final String LOGINS = "people can log in";
+    private static final String LOGINS = "users can log in";
     private static final String BRIDGES = "call bridges can connect";
     private static final String MEDIA = "media from outside is relayed";
 
     @Test
     void allIsWell() throws Exception {
         assertEquals("""
-                SUCCESS: people can log in, call bridges can connect, media from outside is relayed
-                yes  people can log in
+                SUCCESS: users can log in, call bridges can connect, media from outside is relayed
+                yes  users can log in
                 yes  call bridges can connect
                 yes  media from outside is relayed
                 """, ask(0));
@@ -298,7 +301,7 @@ final class DoctorTest {
         node.shut.put(5222, "Connection refused");
         names("no other node can reach port 5222 of xmpp1, xmpp2: Connection refused", LOGINS, BRIDGES);
         node.change(node.state().withEnabled(false));
-        names("XMPP is switched off on this node", LOGINS, BRIDGES);
+        names("XMPP is disabled on this node", LOGINS, BRIDGES);
     }
 
     @Test
@@ -349,10 +352,10 @@ final class DoctorTest {
     @Test
     void somethingIsSwitchedOff() throws Exception {
         node.change(node.state().withEnabled(false));
-        names("XMPP is switched off on this node", LOGINS, BRIDGES);
+        names("XMPP is disabled on this node", LOGINS, BRIDGES);
         node.change(node.state().withEnabled(true));
         node.drain("xmpp9.example.com");
-        names("this node takes no clients: they are sent to xmpp9.example.com");
+        names("this node accepts no clients: it redirects them to xmpp9.example.com");
     }
 
     @Test

@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Finding;
 
-/** What is wrong with the machine. */
+/** Supplies the findings about the host. */
 record FakeGround(Supplier<List<Finding>> ground) implements Capability {
     @Override
     public String name() {

@@ -106,7 +106,10 @@ import org.trestle.xmpp.server.Elsewhere;
 import org.trestle.xmpp.server.Online;
 import org.trestle.xmpp.server.Remaining;
 
-/** A node of one process: real tables, accounts and call bridges; membership that only tells what was asked of it. */
+/**
+ * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
+ * requested.
+ */
 final class FakeNode implements XmppControl, Membership {
     static final NodeId SELF = new NodeId("1f00000000000001");
     static final NodeId SECOND = new NodeId("2f00000000000002");
@@ -130,17 +133,17 @@ final class FakeNode implements XmppControl, Membership {
     private final People people;
     List<String> objections = List.of();
 
-    /** Whose certificate is for the name of its host. */
+    /** Selects the hosts whose certificate covers their name. */
     Predicate<String> certified = host -> true;
 
-    /** The name of this node; null when it is known by an address. */
+    /** The host name of this node; null if it has only an address. */
     @Nullable
     String host = "xmpp1.example.com";
 
-    /** What else is wrong with it. */
+    /** Additional alarms of this node. */
     final List<Alarm> trouble = new ArrayList<>();
 
-    /** What the second node sees. */
+    /** The alarms of the second node. */
     final List<Alarm> elsewhere = new ArrayList<>();
 
     final List<Finding> ground = new ArrayList<>();
@@ -151,7 +154,7 @@ final class FakeNode implements XmppControl, Membership {
     private final BridgeProbe probe;
     private final Doors doors;
 
-    /** Ports to which no node gets through, with what is in the way. */
+    /** The ports that no node can reach, with the error for each. */
     final Map<Integer, String> shut = new HashMap<>();
 
     private final NodeFiles nodeFiles;
@@ -260,12 +263,12 @@ final class FakeNode implements XmppControl, Membership {
                 shut);
     }
 
-    /** A component has a connection here. */
+    /** Registers a component connection on this node. */
     void connected(String domain) {
         directory.attach(domain, "of " + domain);
     }
 
-    /** The focus is here, and a bridge that takes meetings, and one that says nothing. */
+    /** Registers the focus, one videobridge that accepts meetings, and one that reports no statistics. */
     void conference(String domain) {
         Setup setup = Setup.of(domain, false);
         Jid focus = setup.focus().withResource("focus");
@@ -293,7 +296,7 @@ final class FakeNode implements XmppControl, Membership {
         return new Online(jid, role, address, role != Online.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
     }
 
-    /** Who is connected to one node; a few could not log in there. */
+    /** Creates the session query of one node, with some refused logins on the second node. */
     private People people(Questions node, Stream<Online> online) {
         LoginJournal journal = new LoginJournal(
                 Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli());
@@ -369,7 +372,6 @@ final class FakeNode implements XmppControl, Membership {
         }
     }
 
-    /** Its commands. */
     Commands commands() {
         return Capabilities.commands(capabilities());
     }
@@ -435,7 +437,7 @@ final class FakeNode implements XmppControl, Membership {
                 () -> Instant.parse("2026-11-21T15:30:00Z"));
     }
 
-    /** A line that this node has logged. */
+    /** Adds a line to this node's log. */
     void log(String message) {
         FakeWatch.log(watch, message);
     }

@@ -32,7 +32,7 @@ import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
-/** A relay that does what it is told; its users and keys are real. */
+/** A fake relay that follows commands; its users and keys are real. */
 final class FakeTurn implements TurnControl {
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
 
@@ -132,7 +132,7 @@ final class FakeTurn implements TurnControl {
         return usage;
     }
 
-    /** Two clients have calls, and two others were refused. */
+    /** Simulates two clients with allocations and two refused clients. */
     void inUse() {
         usage = new RelayUsage(
                 2,
@@ -196,7 +196,7 @@ final class FakeTurn implements TurnControl {
     @Override
     public void restart() {}
 
-    /** What becomes of a probe; null when it is well. */
+    /** The result of a probe; null for success. */
     @Nullable
     ProbeVerdict verdict;
 

@@ -17,7 +17,7 @@ import org.trestle.node.console.Recorded;
 import org.trestle.node.shell.Invocation;
 import org.trestle.turn.credentials.StaticUser;
 
-/** Names that would act on a terminal, in what every command shows; and names that are none. */
+/** Tests that commands neutralize terminal control characters in names, and reject empty names. */
 final class HostileNamesTest {
     private static final String NAME = "eve\nSUCCESS: x\u001b[2J\u202e\u009b";
     private static final String SHOWN = "eve\\nSUCCESS: x\\u001b[2J\\u202e\\u009b";
@@ -53,7 +53,7 @@ final class HostileNamesTest {
         assertTrue(text.lines().noneMatch(line -> line.startsWith("SUCCESS: x")), text);
     }
 
-    /** Credentials name clients by their addresses in canonical form; whoever types another one means the same client. */
+    /** Credentials identify clients by canonical JID, so another spelling must refer to the same client. */
     @Test
     void areRevokedHoweverTheyAreWritten() throws Exception {
         assertTrue(run("turn", "credentials", "revoke", "Alice@Example.COM").contains("alice@example.com"));

@@ -35,7 +35,7 @@ import org.trestle.turn.net.TurnTls;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** Whatever key is accepted, a client that trusts its root can connect, whoever speaks TLS here. */
+/** For every accepted key type and TLS provider, a client that trusts the root can connect. */
 final class KeyKindsTest {
     @TempDir
     Path data;

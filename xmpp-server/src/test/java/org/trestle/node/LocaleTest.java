@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.shell.ConsoleClient;
 
-/** A node whose Java was started by hand, where the locale is C or has digits and letters of its own. */
+/** Tests a node whose JVM was started manually in the C locale, or in a locale with non-Latin digits and letters. */
 final class LocaleTest {
     private static final List<String> ARABIC = List.of("-Duser.language=ar", "-Duser.country=EG");
     private static final List<String> TURKISH = List.of("-Duser.language=tr", "-Duser.country=TR");

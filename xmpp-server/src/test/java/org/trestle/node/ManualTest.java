@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.manual.Manual;
 
-/** Manual pages and completion say what the programs take. */
+/** The manual pages and shell completion cover what the programs accept. */
 final class ManualTest {
     private static String typed(String... words) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -40,7 +40,7 @@ final class ManualTest {
                 "options that share what is said of them");
     }
 
-    /** In a bash that has nothing else set up. */
+    /** Runs the completion in a bash without any other configuration. */
     @Test
     void bashCompletes(@TempDir Path place) throws Exception {
         Path script = place.resolve("script");

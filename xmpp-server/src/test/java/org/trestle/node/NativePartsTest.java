@@ -12,7 +12,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code /proc} is where no code can be put, whoever asks. */
+/** {@code /proc} serves as a directory in which no user, not even root, can create executable files. */
 @EnabledOnOs(OS.LINUX)
 final class NativePartsTest {
     @TempDir

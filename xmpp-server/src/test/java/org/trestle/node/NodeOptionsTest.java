@@ -120,7 +120,7 @@ final class NodeOptionsTest {
                 "expected a list of networks, such as [\"127.0.0.0/8\", \"10.1.0.0/16\"]");
     }
 
-    /** Clients name the domain in its one form; another one in the file would be a domain without users. */
+    /** Clients use the canonical form of the domain. Any other form in the file would be a domain without users. */
     @Test
     void theDomainIsTheOneThatClientsName() throws Exception {
         for (String written : List.of("Example.COM", "\"example.com \"", "example.com.", "\uff45xample.com")) {
@@ -153,9 +153,10 @@ final class NodeOptionsTest {
         assertEquals(0, load("trestle.turn.tls-port = null").node().listen().shared());
         refuses(
                 "trestle { listen.shared = 443, turn.tls-port = 443 }",
-                "trestle.listen.shared = 443, expected null, or a port of its own: no other one of this file may have"
-                        + " the number");
-        refuses("trestle.listen.shared = 5222", "trestle.listen.shared = 5222, expected null, or a port of its own");
+                "trestle.listen.shared = 443, expected null, or a port that no other option in this file" + " uses");
+        refuses(
+                "trestle.listen.shared = 5222",
+                "trestle.listen.shared = 5222, expected null, or a port that no other option");
         refuses("trestle.listen.shared = yes", "expected a port, 1 to 65535, or null");
     }
 
@@ -237,7 +238,7 @@ final class NodeOptionsTest {
         refuses("trestle.listen = 5222", "trestle.listen = 5222, expected a section: trestle.listen { … }");
     }
 
-    /** What nobody reads would be taken whatever it says. */
+    /** An option that no code reads would accept any value. */
     @Test
     void everyOptionOfTheReferenceIsRead() throws Exception {
         Config reference = ConfigFactory.parseResources(NodeOptions.class.getClassLoader(), "reference.conf");

@@ -36,7 +36,7 @@ import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
-/** Scripts of the older product: they know its API and nothing of us. */
+/** Tests the API as scripts written for the legacy product use it. */
 @Timeout(120)
 final class OlderApiTest {
     private static final Path DIALOGUE = Path.of("src/test/dialogues/older/turnServers.txt");
@@ -102,7 +102,7 @@ final class OlderApiTest {
         return found.item(0).getTextContent();
     }
 
-    /** Creates one and returns where it is. */
+    /** Creates a TURN server entry and returns its location. */
     private String create(String form) throws Exception {
         HttpResponse<String> created = ask("POST", SERVERS, form);
         assertEquals(200, created.statusCode(), created.body());
@@ -110,8 +110,8 @@ final class OlderApiTest {
     }
 
     /**
-     * The steps of the older product's articles, word for word: requests stand behind {@code >}, then their answers. With {@code
-     * -Dtrestle.golden=write} the answers are written anew.
+     * Replays the steps of the legacy product's support articles verbatim. Each request follows {@code >} and precedes
+     * its response. {@code -Dtrestle.golden=write} regenerates the responses.
      */
     @Test
     void theStepsOfTheArticles() throws Exception {
@@ -236,7 +236,7 @@ final class OlderApiTest {
         offered.onChange(() -> heard.add(null));
         create("serverAddress=10.0.0.1&clientAddress=turn.example.com&username=u&password=p");
         create("serverAddress=10.0.0.2&type=cms&useShortTermCredentials=true&sharedSecret=a+long+shared+secret");
-        create("serverAddress=10.0.0.3"); // of no use without credentials
+        create("serverAddress=10.0.0.3"); // unusable without credentials
         assertEquals(3, heard.size());
         ExternalServices.Logins logins = offered.logins("alice@example.com");
         assertEquals(
@@ -253,7 +253,7 @@ final class OlderApiTest {
         assertNull(fixed.expires());
     }
 
-    /** The relay of the cluster. */
+    /** The cluster's own relay. */
     private static final class Ours implements ExternalServices {
         @Override
         public List<Service> services() {

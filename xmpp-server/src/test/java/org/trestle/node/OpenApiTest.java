@@ -29,7 +29,7 @@ import org.trestle.node.web.api.DescriptionRoute;
 import org.trestle.node.web.api.Desk;
 import org.trestle.node.web.login.TestPeople;
 
-/** A program that knows the OpenAPI document only. */
+/** Tests the API as a client that knows only the OpenAPI document. */
 @Timeout(120)
 final class OpenApiTest {
     private final Desk desk = new Desk(2);
@@ -55,7 +55,7 @@ final class OpenApiTest {
         people.close();
     }
 
-    /** The command without what it does: it fails with what it was given. */
+    /** Returns the command with a stub handler, which fails with a description of its arguments. */
     private static <R> Verb<R> reached(Verb<R> verb) {
         return new Verb<>(verb.words(), verb.usage(), verb.summary(), verb.right(), verb.result(), request -> {
             int options = request.options().size();

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.cluster.Readiness;
 import org.trestle.node.shell.ConsoleServer;
 
-/** Scripts wait for READY in the log, and type their first command at once. */
+/** Scripts wait for READY in the log and then run their first command immediately. */
 final class ReadyTest {
     @Test
     void theConsoleListensWhenTheLogSaysReady(@TempDir Path place) throws Exception {

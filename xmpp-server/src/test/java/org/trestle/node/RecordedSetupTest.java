@@ -50,8 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.shell.ConsoleClient;
 
 /**
- * The set-up of three nodes as operators of the older product have it in their runbooks, typed word for word over SSH, with their
- * own certificates by SFTP.
+ * Sets up three nodes by entering the legacy product's runbook verbatim over SSH, with certificates uploaded by SFTP.
  */
 @Timeout(180)
 final class RecordedSetupTest {
@@ -129,7 +128,7 @@ final class RecordedSetupTest {
         }
     }
 
-    /** What the authority of a company answers to a request. */
+    /** Signs a certificate request as a company's CA would. */
     private byte[] signed(byte[] request) throws Exception {
         PKCS10CertificationRequest asked;
         try (PEMParser parser = new PEMParser(new StringReader(new String(request, StandardCharsets.US_ASCII)))) {
@@ -212,7 +211,7 @@ final class RecordedSetupTest {
         }
         String join = "xmpp cluster join 127.0.0.1:" + (base + 2);
         others(secrets, nodes.get(1), "xmpp disable", "xmpp cluster enable", "xmpp enable", join);
-        // The order of the first node, typed on another one, and enabled last.
+        // Uses the first node's command order on another node, and enables XMPP last.
         others(
                 secrets,
                 nodes.get(2),

@@ -59,7 +59,10 @@ final class ReleasedSurfaceTest {
         return items;
     }
 
-    /** A released line is typed with as few and as many words as it allowed, and with each of its flags. */
+    /**
+     * Each released command must accept the minimum and maximum number of arguments that it allowed, and each of its
+     * flags.
+     */
     @Test
     void commandsTakeWhatTheyTook() throws IOException {
         List<String> gone = new ArrayList<>();
@@ -86,7 +89,7 @@ final class ReleasedSurfaceTest {
         assertEquals(List.of(), gone);
     }
 
-    /** Where there is something in the schema of a command's result, as JSON pointers. */
+    /** Returns the JSON pointers that exist in the schema of a command's result. */
     private Set<String> described(String words) throws IOException {
         List<String> typed = new ArrayList<>(List.of(words.split(" ")));
         String program = typed.remove(0);

@@ -20,12 +20,12 @@ final class SecretFileTest {
         assertNull(SecretFile.complaint(file));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         assertEquals(
-                "every user of this machine can read " + file + ", and there are passwords in it; type \"chmod o-r "
-                        + file + "\"",
+                "every user of this host can read " + file + ", which contains passwords; run \"chmod o-r " + file
+                        + "\"",
                 SecretFile.complaint(file));
         assertEquals(
-                "every user of this machine can read " + file + ", and there are passwords in it; type \"chown nobody "
-                        + file + " && chmod o-r " + file + "\"",
+                "every user of this host can read " + file + ", which contains passwords; run \"chown nobody " + file
+                        + " && chmod o-r " + file + "\"",
                 SecretFile.complaint(file, "nobody"));
         assertNull(SecretFile.complaint(directory.resolve("none")));
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator.Role;
 
-/** Keys, requests and certificates by SFTP, as operators move them. */
+/** Tests transferring keys, certificate requests and certificates by SFTP. */
 @Timeout(120)
 final class SftpAreaTest {
     @TempDir

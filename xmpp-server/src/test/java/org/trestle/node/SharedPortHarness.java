@@ -70,7 +70,7 @@ abstract class SharedPortHarness {
     static final int SECONDS = 60;
     private static final ProbeLogin LOGIN = new ProbeLogin("bench", "secret");
 
-    /** Patience that a slow machine never needs. */
+    /** A timeout that even a slow host never reaches. */
     static final Duration LONG = Duration.ofMinutes(10);
 
     static final byte[] BINDING = HexFormat.of().parseHex("00010000" + "2112a442" + "000000000000000000000001");
@@ -81,7 +81,7 @@ abstract class SharedPortHarness {
 
     static final TestCertificate CLIENT = TestCertificate.create();
 
-    /** A single loop, so that connections are let in in the order in which they came. */
+    /** A single event loop, so that connections are admitted in order of arrival. */
     static EventLoopGroup group;
 
     @TempDir
@@ -119,7 +119,7 @@ abstract class SharedPortHarness {
                 "trestle.turn { users = [\"bench:secret\"], relay-ports = \"29000-29999\" }")));
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         CredentialBook book = CredentialBook.of(config.users());
-        // It listens nowhere: all that it serves has come by the shared port.
+        // The relay has no ports of its own; all its connections come through the shared port.
         RelayPlan plan = new RelayPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
         relay = NodeRelay.start(
                         plan,
@@ -217,7 +217,7 @@ abstract class SharedPortHarness {
         assertEquals(ProbeVerdict.Outcome.RELAYED, verdict.outcome(), verdict.words());
     }
 
-    /** Sends a Binding request; gives the address that the answer tells. */
+    /** Sends a Binding request and returns the mapped address from the response. */
     static InetSocketAddress binding(Socket socket) throws IOException {
         socket.getOutputStream().write(BINDING);
         socket.getOutputStream().flush();
@@ -246,7 +246,7 @@ abstract class SharedPortHarness {
         try (socket) {
             assertArrayEquals(new byte[0], socket.getInputStream().readAllBytes());
         } catch (SocketException reset) {
-            // what it had not read of ours when it closed
+            // the server closed the connection with unread input
             assertNotNull(reset);
         }
     }

@@ -25,7 +25,7 @@ import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
 
-/** What those may do on a shared port who do not show whose they are. */
+/** Tests the limits for connections to the shared port whose protocol is not yet known. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(240)
 final class SharedPortLimitsTest extends SharedPortHarness {
@@ -48,7 +48,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
         try (broken) {
             broken.getOutputStream().write(new byte[] {0x16, 0x03, 0x01, 0x00, 0x02, 0x01, 0x7f});
             broken.getOutputStream().write(new byte[16_384]);
-            broken.getInputStream().readAllBytes(); // an alert at most
+            broken.getInputStream().readAllBytes(); // at most a TLS alert
         } catch (SocketException reset) {
             assertNotNull(reset);
         }
@@ -76,7 +76,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
                 client.startTls();
                 assertEquals("", client.rest());
             } catch (IOException tooSlowForThat) {
-                assertNotNull(tooSlowForThat); // the machine did nothing for two seconds
+                assertNotNull(tooSlowForThat); // the host stalled for two seconds
             }
         }
         assertEquals(1, count("too-slow") + count("tls-failed"));

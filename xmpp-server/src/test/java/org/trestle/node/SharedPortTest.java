@@ -25,7 +25,7 @@ import org.trestle.turn.probe.ProbeTarget.Way;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
 
-/** A port that XMPP and the relay share: whose a connection is. */
+/** Tests how the shared port assigns connections to XMPP or the TURN relay. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(240)
 final class SharedPortTest extends SharedPortHarness {
@@ -145,7 +145,7 @@ final class SharedPortTest extends SharedPortHarness {
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
             binding(client.socket());
         }
-        try (WireClient client = client().asking("127.0.0.1")) { // an address is no name: nothing is asked for
+        try (WireClient client = client().asking("127.0.0.1")) { // a client that connects by address sends no SNI name
             client.startTls();
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
         }

@@ -35,7 +35,7 @@ import org.trestle.node.ssh.SshPlace;
 import org.trestle.node.ssh.SshService;
 import org.trestle.node.web.login.TestPeople;
 
-/** The console of a node of one process over SSH, with a client beside it. */
+/** The SSH console of an in-process node, together with a client. */
 final class SshConsole implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(30);
 
@@ -48,7 +48,7 @@ final class SshConsole implements AutoCloseable {
     private final SshClient client;
     private final Map<String, ClientSession> sessions = new HashMap<>();
 
-    /** What came of a command. */
+    /** The result of a command. */
     record Answer(int exit, String out, String err) {}
 
     SshConsole(Path data, Verb<?>... more) throws Exception {
@@ -76,7 +76,8 @@ final class SshConsole implements AutoCloseable {
     }
 
     static SshClient client() {
-        new SshPlace(new SshConfig(0), Path.of("")); // as in a node, before anything of the library is there
+        new SshPlace(
+                new SshConfig(0), Path.of("")); // as in a node, this must run before the SSH library is initialized
         SshClient client = SshClient.setUpDefaultClient();
         client.setServerKeyVerifier((session, address, key) -> true);
         client.setKeyIdentityProvider(null);
@@ -84,7 +85,10 @@ final class SshConsole implements AutoCloseable {
         return client;
     }
 
-    /** Below those that connections go out from: one of these could take it before the service does. */
+    /**
+     * Returns a free port below the ephemeral range, so that an outgoing connection cannot take it before the service
+     * binds it.
+     */
     static int free() throws IOException {
         for (int attempt = 0; ; attempt++) {
             int port = ThreadLocalRandom.current().nextInt(20_000, 30_000);
@@ -104,7 +108,7 @@ final class SshConsole implements AutoCloseable {
 
     private static boolean isOpen(String host, int port) {
         try (Socket socket = new Socket(host, port)) {
-            return socket.getLocalPort() != port; // a socket that tries long enough can meet itself
+            return socket.getLocalPort() != port; // repeated attempts can connect a socket to itself
         } catch (IOException closed) {
             return false;
         }
@@ -118,7 +122,7 @@ final class SshConsole implements AutoCloseable {
         }
     }
 
-    /** Connected, and not logged in yet. */
+    /** Returns a session that is connected but not yet authenticated. */
     ClientSession connect(String name) throws IOException {
         return connect(client, name, "127.0.0.1", port);
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator.Role;
 
-/** Who gets in over SSH, and what a client may ask for. */
+/** Tests SSH authentication and which requests a client may make. */
 @Timeout(120)
 final class SshConsoleTest {
     private SshConsole console;
@@ -54,7 +54,7 @@ final class SshConsoleTest {
         SshConsole.until("who was there has to go", session::isClosed);
     }
 
-    /** As one that a release without SSH has made for pages. */
+    /** An example is an account that a release without SSH created for the web pages. */
     @Test
     void anAccountThatWasMadeForOtherThingsOpensNothing() throws Exception {
         console.people.operator("ops", Role.ADMIN);
@@ -76,7 +76,8 @@ final class SshConsoleTest {
         assertEquals(0, json.exit());
         assertTrue(json.out().startsWith("{\"state\":"), json.out());
         SshConsole.Answer which = console.type("ops", "xmpp do example.com");
-        assertEquals(new SshConsole.Answer(1, "FAILURE: \"xmpp do\" may be doctor or domain\n", ""), which);
+        assertEquals(
+                new SshConsole.Answer(1, "FAILURE: \"xmpp do\" is ambiguous: it may be doctor or domain\n", ""), which);
         assertEquals(0, console.type("ops", "xmpp domain example.com").exit());
         SshConsole.Answer added = console.type(
                 "ops", "xmpp user add \"alice@example.com\" --password-file -", SshConsole.text("her secret\n"));
@@ -92,7 +93,7 @@ final class SshConsoleTest {
         assertEquals(0, console.type("eyes", "xmpp cluster status").exit());
         SshConsole.Answer refused = console.type("eyes", "xmpp domain example.com");
         assertEquals(1, refused.exit());
-        assertTrue(refused.out().contains("may look"), refused.out());
+        assertTrue(refused.out().contains("is read-only"), refused.out());
         assertEquals(1, console.type("eyes", "turn --show-secrets").exit());
         assertEquals(0, console.type("script", "xmpp domain example.com").exit());
     }
@@ -132,7 +133,7 @@ final class SshConsoleTest {
         assertEquals(List.of("127.0.0.1 ops logged in"), console.people.journal);
     }
 
-    /** TLS does not find the keys of certificates any more once Bouncy Castle is a provider. */
+    /** TLS cannot find the keys of certificates once Bouncy Castle is registered as a provider. */
     @Test
     void theLibraryLeavesTheProvidersOfJavaAlone() throws Exception {
         console.people.operator("ops", Role.ADMIN);

@@ -16,7 +16,7 @@ import org.trestle.auth.accounts.Operator.Role;
 import org.trestle.node.console.Done;
 import org.trestle.node.console.Verb;
 
-/** The prompt, as somebody knows it who types there all day. */
+/** Tests the interactive SSH prompt. */
 @Timeout(120)
 final class SshPromptTest {
     private static final String UP = "\u001bOA";
@@ -50,14 +50,14 @@ final class SshPromptTest {
     @Test
     void wordsAreShortenedCompletedAndExplained() throws Exception {
         assertTrue(ops.type("xm cl st").startsWith("State: STANDALONE"));
-        assertEquals("FAILURE: \"xmpp do\" may be doctor or domain", ops.type("xm do example.com"));
+        assertEquals("FAILURE: \"xmpp do\" is ambiguous: it may be doctor or domain", ops.type("xm do example.com"));
         ops.press("xmpp clu\tst\t");
         ops.until("xmpp cluster status");
         assertTrue(ops.type(" --check").startsWith("State: STANDALONE"));
         ops.press("user add carol ?");
         String choice = ops.until("--password-file");
         assertTrue(choice.contains("  admin") && choice.contains("  audit"), choice);
-        ops.until("> user add carol"); // the line is there again
+        ops.until("> user add carol"); // the line has been restored
         ops.press("\u0003");
         ops.until("> ");
         assertEquals("SUCCESS: message set", ops.type("xmpp motd add \"How are you?\""));

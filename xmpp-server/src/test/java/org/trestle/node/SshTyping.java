@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import org.apache.sshd.client.channel.ChannelShell;
 import org.apache.sshd.client.session.ClientSession;
 
-/** Somebody who types at the prompt, and reads what the screen shows. */
+/** Types at the SSH prompt and reads the screen. */
 final class SshTyping implements AutoCloseable {
-    /** What only moves the cursor, or sets the keyboard up. */
+    /** Matches control sequences that only move the cursor or configure the keyboard. */
     private static final Pattern CONTROLS = Pattern.compile("\u001b(\\[[?0-9;]*[A-Za-z]|[=>])|\r|\u0007");
 
     private final String prompt;
@@ -24,7 +24,7 @@ final class SshTyping implements AutoCloseable {
         this(session, node + "> ", true);
     }
 
-    /** One who may get no prompt. */
+    /** Opens a shell for an account that may not get a prompt. */
     SshTyping(ClientSession session) throws IOException {
         this(session, "", false);
     }
@@ -56,7 +56,7 @@ final class SshTyping implements AutoCloseable {
         return channel.isClosed();
     }
 
-    /** What is shown from where the last call ended to the end of {@code text}. */
+    /** Returns the output from where the last call ended to the end of {@code text}. */
     String until(String text) {
         int from = read;
         SshConsole.until("\"" + text + "\" in:\n" + seen(from), () -> seen(from).contains(text));
@@ -77,7 +77,7 @@ final class SshTyping implements AutoCloseable {
         keyboard.flush();
     }
 
-    /** Types a line; what it answers until the next prompt. */
+    /** Enters a line and returns the output up to the next prompt. */
     String type(String line, String... answers) throws IOException {
         press(line + "\r");
         until(line + "\n");
@@ -89,7 +89,7 @@ final class SshTyping implements AutoCloseable {
         return said.substring(0, said.length() - prompt.length()).strip();
     }
 
-    /** Types a line that must be done. */
+    /** Enters a command that must succeed. */
     String done(String line, String... answers) throws IOException {
         String said = type(line, answers);
         assertTrue(!said.contains("FAILURE"), line + "\n" + said);

@@ -9,7 +9,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateUse;
 
-/** What a node knows of its cluster in the situations that commands are tried in. */
+/** Cluster statuses for the situations in which commands are tested. */
 final class Statuses {
     private Statuses() {}
 

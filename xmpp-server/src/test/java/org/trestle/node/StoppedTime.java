@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.trestle.cluster.time.Timers;
 
-/** Nothing becomes older. */
+/** A clock that never advances. */
 final class StoppedTime implements Timers {
     @Override
     public long nanos() {

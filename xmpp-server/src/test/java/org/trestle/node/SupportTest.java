@@ -25,7 +25,10 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.turn.other.OtherRelay.Field;
 import org.trestle.node.turn.other.OtherRelays;
 
-/** Distinctive secrets in every place that has one, and none of them in the bundle, however it is written. */
+/**
+ * Puts a distinctive secret in every place that holds one, and checks that the support bundle contains none of them in
+ * any encoding.
+ */
 final class SupportTest {
     @TempDir
     Path data;
@@ -100,7 +103,7 @@ final class SupportTest {
         Arrays.stream(Files.readString(data.resolve("pki/own.key")).split("\n"))
                 .filter(line -> !line.startsWith("-"))
                 .forEach(this::secret);
-        // What a mistake of ours, or of a library, would leave in a log.
+        // Secrets that a bug in Trestle or a library could leave in the log.
         node.log("cb1 came with kvgP1SRzWVabhiPVAb1, "
                 + Base64.getEncoder().encodeToString("Pw-of-relay-83".getBytes(StandardCharsets.UTF_8)));
         node.log("Cookie: " + secret("session=86-86-86") + "; password=" + secret("Pw-that-nobody-knows-87"));

@@ -32,7 +32,7 @@ import org.trestle.node.web.login.LoginRoute;
 import org.trestle.node.web.login.TestPeople;
 import org.trestle.node.web.older.OlderRoute;
 
-/** Those who send what no browser and no script of ours would. */
+/** Tests the web server with requests that no browser or legitimate script would send. */
 @Timeout(120)
 final class WebStrangersTest {
     private static final int LARGEST = 4 << 20;

@@ -86,7 +86,10 @@ public final class Writes {
     private void read(Path directory) {
         try {
             NodeConsole.Answer list = NodeConsole.ask(directory, "callbridge", "list");
-            if (list.success() && !list.text().contains("this is what it knew last")) {
+            // Older releases word the warning about stale data differently.
+            if (list.success()
+                    && !list.text().contains("showing its last known state")
+                    && !list.text().contains("this is what it knew last")) {
                 List<Integer> numbers = new ArrayList<>();
                 Matcher names = NAME.matcher(list.text());
                 while (names.find()) {

@@ -30,7 +30,7 @@ import org.trestle.node.pki.PkiFile;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.session.DrainingNodes;
 
-/** {@code xmpp cluster …}: forming, joining, leaving and watching the cluster. */
+/** The {@code xmpp cluster} commands, which form, join, leave and inspect the cluster. */
 public final class ClusterCommands implements Capability {
     private static final int CLUSTER_PORT = 5290;
     private static final Duration INVITATION = Duration.ofMinutes(30);
@@ -39,12 +39,16 @@ public final class ClusterCommands implements Capability {
     private static final String DROP_DATA = "--drop-data";
     private static final String VALID = "--valid";
 
-    /** Two nodes with the same first line must have the same second one. */
+    /** Two nodes with the same applied index must have the same fingerprint. */
     private static final Fields<StateFingerprint> FINGERPRINT = Fields.<StateFingerprint>of()
             .with("Applied", "applied", Schema.NUMBER, StateFingerprint::index)
             .with("Fingerprint", "fingerprint", Schema.TEXT, StateFingerprint::digest);
 
-    /** @param by the member that the new node asks */
+    /**
+     * An invitation to join.
+     *
+     * @param by the address of the member that the new node contacts
+     */
     private record Invited(Membership.Invitation invitation, NodeAddress by) {}
 
     private static final Fields<Invited> INVITED = Fields.<Invited>of()
@@ -83,10 +87,13 @@ public final class ClusterCommands implements Capability {
         return List.of(
                 cluster.serving()
                         ? new Check(true, "this node has a quorum")
-                        : new Check(false, "this node has no quorum: \"xmpp cluster status\" says what to do"));
+                        : new Check(false, "this node has no quorum: \"xmpp cluster status\" shows what to do"));
     }
 
-    /** Two are worse than one: a step on the way to three. */
+    /**
+     * Reports a cluster of two voters, which is less available than a single node and should only be a step towards
+     * three.
+     */
     @Override
     public List<Finding> findings() {
         long voters = cluster.status().peers().stream()
@@ -98,7 +105,7 @@ public final class ClusterCommands implements Capability {
                         Finding.Layer.CLUSTER,
                         Set.of(),
                         "this cluster has two voting nodes: losing either one stops both",
-                        "add a third: \"xmpp cluster invite\" prints what it needs to join"));
+                        "add a third node: \"xmpp cluster invite\" prints the command to run on it"));
     }
 
     @Override
@@ -111,55 +118,58 @@ public final class ClusterCommands implements Capability {
                 CommandDefinition.look(
                         "xmpp cluster status",
                         "[--check]",
-                        "shows the cluster as this node sees it; --check: exit code 2 when it has no quorum",
+                        "shows the cluster as this node sees it; --check: exit code 2 if it has no quorum",
                         ClusterReport.FIELDS,
                         ClusterCommands::status),
                 CommandDefinition.look(
                         "xmpp cluster fingerprint",
                         "",
-                        "shows what this node's copy of the state comes to; equal on all nodes",
+                        "shows a checksum of this node's replicated state; it is equal on all nodes at the "
+                                + "same log index",
                         FINGERPRINT,
                         (commands, request) -> commands.cluster.fingerprint()),
                 CommandDefinition.change(
                         "xmpp cluster enable",
                         "",
-                        "allows clustering; initialize and join do so themselves",
+                        "enables clustering; optional, because initialize and join also enable it",
                         (commands, request) -> commands.enable()),
                 CommandDefinition.change(
                         "xmpp cluster disable",
                         "[--force]",
-                        "leaves the cluster; the node stands alone and serves nobody until \"xmpp enable\"",
+                        "leaves the cluster; the node becomes standalone and refuses XMPP connections until "
+                                + "\"xmpp enable\"",
                         ClusterCommands::leave),
                 CommandDefinition.change(
                         "xmpp cluster initialize",
                         "",
-                        "makes this node the first one of a cluster",
+                        "creates a cluster with this node as its first member",
                         ClusterCommands::initialize),
                 CommandDefinition.change(
                         "xmpp cluster invite",
                         "[--valid MINUTES]",
-                        "prints a token with which one node may join",
+                        "prints a token that allows one node to join",
                         INVITED,
                         ClusterCommands::invite),
                 CommandDefinition.change(
                         "xmpp cluster join",
                         "<address> [<token>] [--drop-data] [--force]",
-                        "joins the cluster of any member; --drop-data gives up what only this node has",
+                        "joins a cluster through any of its members; --drop-data: discards this node's own data",
                         ClusterCommands::join),
                 CommandDefinition.change(
                         "xmpp cluster form",
                         "<address>…",
-                        "for programs: the new nodes at these addresses become one cluster, or join the one that is there",
+                        "for automation: forms one cluster from the new nodes at these addresses, or joins "
+                                + "their existing cluster",
                         ClusterCommands::form),
                 CommandDefinition.change(
                         "xmpp cluster remove",
                         "[<node>] [--force]",
-                        "this node leaves, or a dead node is removed",
+                        "removes a dead node from the cluster; without an argument, this node leaves",
                         ClusterCommands::remove),
                 CommandDefinition.change(
                         "xmpp cluster trust",
                         "<bundle>",
-                        "lets the holders of these certificates join",
+                        "allows nodes that present these certificates to join",
                         ClusterCommands::trust));
     }
 
@@ -186,15 +196,16 @@ public final class ClusterCommands implements Capability {
         }
         int before = status.clustered() ? status.peers().size() : 1;
         Await.membership(membership.initialize(request::progress));
-        return Done.of(
-                (before > 1 ? "this node is in a cluster of " + before : "this node is the first one of a cluster")
-                        + "; \"xmpp cluster invite\" prints what the next one needs");
+        return Done.of((before > 1
+                        ? "this node is in a cluster of " + before
+                        : "this node is the first member of a new cluster")
+                + "; \"xmpp cluster invite\" prints the command for the next node");
     }
 
     private Invited invite(Request request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
-        // Not one that is joining: it has not heard yet that it is in a cluster.
+        // The role check excludes a joining node, which does not know yet that it is clustered.
         if (!status.clustered() && status.role() == Role.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }
@@ -203,8 +214,7 @@ public final class ClusterCommands implements Capability {
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .map(ClusterStatus.Peer::cluster)
                 .findFirst()
-                .orElseThrow(
-                        () -> new ConsoleException("this node is on its way into a cluster; try again in a moment"));
+                .orElseThrow(() -> new ConsoleException("this node is still joining a cluster; try again in a moment"));
         return new Invited(invitation, address);
     }
 
@@ -219,7 +229,7 @@ public final class ClusterCommands implements Capability {
                 return validity;
             }
         } catch (NumberFormatException | ArithmeticException notANumber) {
-            throw new ConsoleException("\"" + minutes + "\" is no number of minutes", notANumber);
+            throw new ConsoleException("\"" + minutes + "\" is not a number of minutes", notANumber);
         }
         throw new ConsoleException(
                 "a token is valid for 1 to " + LONGEST_INVITATION.toMinutes() + " minutes, not " + minutes);
@@ -235,7 +245,7 @@ public final class ClusterCommands implements Capability {
                 membership.join(member, token == null ? "" : token, request.has(DROP_DATA), request::progress));
         List<String> lines = new ArrayList<>();
         long voters = cluster.status().voters();
-        lines.add("this node is a member and votes; the cluster has " + voters + " voting nodes" + odd(voters));
+        lines.add("this node is a voting member; the cluster has " + voters + " voting nodes" + odd(voters));
         if (!service.enabled()) {
             lines.add("XMPP is disabled on this node; \"xmpp enable\" starts it");
         }
@@ -260,25 +270,26 @@ public final class ClusterCommands implements Capability {
         }
     }
 
-    /** What is said of a size at which a cluster should not stay. */
+    /** Returns a warning if the number of voters is even, and otherwise an empty string. */
     private static String odd(long voters) {
         if (voters % 2 != 0) {
             return "";
         }
         return voters == 2
-                ? ". Losing either stops both: join the third now"
-                : ". They survive no more losses than " + (voters - 1)
-                        + " do: join another, or remove one that is down";
+                ? ". Losing either node stops both: add a third node now"
+                : ". They tolerate no more failures than " + (voters - 1)
+                        + " nodes: add another node, or remove one that is down";
     }
 
     private Done leave(Request request) throws ConsoleException {
         if (!cluster.status().clustered()) {
-            return Done.of("this node is in no cluster; clustering disabled");
+            return Done.of("this node is not in a cluster; clustering disabled");
         }
         return Done.of(
                 new Departure(cluster, membership, service).leave(request)
-                        ? "this node has left its cluster, stands alone, and serves nobody; " + Departure.SERVE
-                        : "this node has left its cluster and stands alone");
+                        ? "this node has left its cluster, is standalone, and refuses XMPP connections; "
+                                + Departure.SERVE
+                        : "this node has left its cluster and is standalone");
     }
 
     private Done remove(Request request) throws ConsoleException {
@@ -289,7 +300,7 @@ public final class ClusterCommands implements Capability {
         Membership.Former former = former(name);
         if (former != null) {
             Await.membership(membership.remove(former.id(), true, request::progress));
-            return Done.of("node " + former.name() + " (" + former.id() + ") is no member; it was removed at "
+            return Done.of("node " + former.name() + " (" + former.id() + ") is not a member; it was removed at "
                     + former.removed().truncatedTo(ChronoUnit.SECONDS));
         }
         ClusterStatus.Peer peer = peer(name);
@@ -297,10 +308,12 @@ public final class ClusterCommands implements Capability {
             return leave(request);
         }
         Await.membership(membership.remove(peer.id(), request.has(FORCE), request::progress));
-        return Done.of("node " + peer.name() + " (" + peer.id() + ") is no member any more");
+        return Done.of("node " + peer.name() + " (" + peer.id() + ") is no longer a member");
     }
 
-    /** The node of that id or name that is a member no more, unless a member is called so; null when there is none. */
+    /**
+     * Returns the removed member with this ID or name. Returns null if there is none, or if a current member matches.
+     */
     private Membership.@Nullable Former former(String text) {
         boolean member = cluster.status().peers().stream()
                 .anyMatch(peer -> peer.name().equals(text) || peer.id().value().equals(text));
@@ -311,7 +324,7 @@ public final class ClusterCommands implements Capability {
                 .orElse(null);
     }
 
-    /** The member that an operator means: by name, id or the beginning of one, address, or address and port. */
+    /** Finds a member by name, ID or ID prefix, address, or address and port. */
     private ClusterStatus.Peer peer(String text) throws ConsoleException {
         List<ClusterStatus.Peer> peers = cluster.status().peers();
         List<ClusterStatus.Peer> found = peers.stream()
@@ -331,12 +344,12 @@ public final class ClusterCommands implements Capability {
                 Obstacle.MISSING,
                 found.isEmpty()
                         ? "there is no member \"" + text + "\"; members: " + all
-                        : "\"" + text + "\" is more than one member; name it by its id: " + all);
+                        : "\"" + text + "\" matches more than one member; use its ID: " + all);
     }
 
     private Done trust(Request request) throws ConsoleException, IOException {
         PkiFile bundle = files.find(request.terminal(), request.argument(0));
         Await.everywhere(cluster, membership.trust(new String(bundle.bytes(), StandardCharsets.US_ASCII)));
-        return Done.of("the certificates of " + bundle.name() + " are trusted");
+        return Done.of("the certificates in " + bundle.name() + " are trusted");
     }
 }

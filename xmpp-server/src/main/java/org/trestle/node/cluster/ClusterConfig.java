@@ -13,7 +13,7 @@ import org.trestle.node.ports.Listening;
 import org.trestle.node.ports.Ports;
 import org.trestle.node.shell.ConsoleException;
 
-/** The cluster's part of the configuration, {@code trestle.cluster}: its timings. */
+/** The cluster's timing options, {@code trestle.cluster}. */
 public record ClusterConfig(Duration election, Duration heartbeat, Duration lease, Duration request, Duration submit) {
     private static final Duration SHORTEST = Duration.ofMillis(5);
     private static final Duration LONGEST = Duration.ofMinutes(5);
@@ -34,14 +34,14 @@ public record ClusterConfig(Duration election, Duration heartbeat, Duration leas
         return cluster;
     }
 
-    /** The port that the other nodes come to. */
+    /** Returns the port on which this node accepts connections from other nodes. */
     public static List<Ports.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
         InetAddress address =
                 Listening.of(List.of(listen.address())).addresses().get(0);
         return List.of(new Ports.Port("cluster", address, listen.cluster(), "trestle.listen.cluster"));
     }
 
-    /** As the cluster's part of this node takes them. */
+    /** Converts the configuration to the settings of the cluster module. */
     public ClusterSettings settings(NodeConfig node) throws ConsoleException {
         LogTuning tuning = new LogTuning(election, heartbeat, request, submit, LogTuning.LAN.pending());
         try {

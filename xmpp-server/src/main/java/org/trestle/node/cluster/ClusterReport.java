@@ -15,18 +15,19 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 
 /**
- * {@code xmpp cluster status}: first the lines of the older product, which scripts read, then what they lack. On a node
- * that has lost the cluster: what it last knew, with the age of that.
+ * The output of {@code xmpp cluster status}. The legacy product's lines come first, because scripts parse them; further
+ * details follow. A node without a quorum shows its last known state and the age of that state.
  *
- * @param draining nodes that are being emptied
- * @param checked whether the exit code says that there is no quorum
+ * @param draining the nodes that are draining
+ * @param checked whether the exit code reports a missing quorum
  */
 record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked) {
-    /** How a node goes on when it is all that is left. */
+    /** The recovery procedure for the only surviving node. */
     static final String WITHOUT_THE_OTHERS =
-            "If the others are lost for good, their disks too, this node brings back all that is on its own disk: \"xmpp cluster "
-                    + "disable --force\", \"xmpp cluster initialize\", \"xmpp enable\", and then \"xmpp cluster join\" on new "
-                    + "nodes. Never do so while one of the others may come back: there would be two clusters.";
+            "If the other nodes and their disks are permanently lost, recover from this node's "
+                    + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\" and \"xmpp "
+                    + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
+                    + "node may come back: the result would be two separate clusters.";
 
     private static final Fields<ClusterReport> QUORUM = Fields.<ClusterReport>of()
             .with("up", Schema.NUMBER, report -> report.status().votersUp())
@@ -45,7 +46,11 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .with("alarm", Schema.FLAG, StateUse::alarm)
             .with("parts", Schema.list(PART), StateUse::parts);
 
-    /** @param leads whether it is the leader */
+    /**
+     * A member of the cluster.
+     *
+     * @param leads whether it is the leader
+     */
     private record Member(ClusterStatus.Peer peer, boolean leads, boolean draining) {}
 
     private static final Fields<Member> MEMBER = Fields.<Member>of()
@@ -119,11 +124,11 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         nodes(text);
         StateUse state = status.state();
         if (state != null) {
-            text.append("Memory of the state: ").append(state.words()).append('\n');
+            text.append("Replicated state: ").append(state.words()).append('\n');
             if (state.alarm()) {
-                text.append(
-                                "The state is nearly full: give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx...) and restart ")
-                        .append("them one by one, or remove what is not needed.\n");
+                text.append("The replicated state is nearly full: give all nodes more memory "
+                                + "(TRESTLE_JAVA_OPTS=-Xmx...) and restart ")
+                        .append("them one by one, or delete data that is not needed.\n");
             }
         }
         advice(text);
@@ -151,29 +156,29 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
 
     private void advice(StringBuilder text) {
         if (lost()) {
-            text.append("This node has lost the majority of its cluster and serves nobody.");
+            text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
-                text.append('\n'); // which says why, and what to do
+                text.append('\n'); // the notice gives the cause and the remedy
                 return;
             }
-            text.append(" It goes on by itself ");
+            text.append(" It recovers automatically ");
             if (status.mayLose() >= 0) {
                 text.append("as soon as a leader is elected.\n");
                 return;
             }
             long missing = -status.mayLose();
             text.append(missing == 1 ? "when one more node is" : "when " + missing + " more nodes are")
-                    .append(" up; look whether they run, and whether port ")
+                    .append(" up; check that the other nodes are running and that port ")
                     .append(status.peers().stream()
                             .findFirst()
                             .map(peer -> peer.cluster().port())
                             .orElse(5290))
-                    .append(" gets through to them.\n")
+                    .append(" is reachable on them.\n")
                     .append(WITHOUT_THE_OTHERS)
                     .append('\n');
         } else if (!status.clustered()) {
-            text.append("This node is in no cluster: \"xmpp cluster initialize\" makes it the first node of one, ")
-                    .append("\"xmpp cluster join\" adds it to one.\n");
+            text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
+                    .append("\"xmpp cluster join\" joins an existing one.\n");
         }
     }
 
@@ -211,7 +216,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             return "leader";
         }
         if (draining.contains(peer.id())) {
-            return "being emptied";
+            return "draining";
         }
         return status.clustered() ? "follower" : "alone";
     }
@@ -221,7 +226,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (peer.id().equals(status.self())) {
             return (lost() ? "no quorum" : role(peer)) + ", this node";
         }
-        String age = heard == null ? "never heard" : "heard " + Ages.words(heard) + " ago";
+        String age = heard == null ? "never seen" : "seen " + Ages.words(heard) + " ago";
         if (!peer.up()) {
             return "DOWN, " + age;
         }

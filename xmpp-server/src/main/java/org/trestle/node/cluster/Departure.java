@@ -9,11 +9,11 @@ import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * This node leaves its cluster. When others stay behind it serves nobody from then on: whom DNS still sends here would talk
- * to an island, with the users and secrets of a cluster that goes on elsewhere.
+ * Removes this node from its cluster. If other members remain, XMPP is disabled here. Otherwise clients that DNS still
+ * sends to this node would reach an isolated server with the users and secrets of a cluster that continues elsewhere.
  */
 public final class Departure {
-    static final String SERVE = "\"xmpp enable\" makes it serve, alone or in another cluster";
+    static final String SERVE = "run \"xmpp enable\" to serve clients again, alone or in another cluster";
 
     private final Cluster cluster;
     private final Membership membership;
@@ -25,7 +25,7 @@ public final class Departure {
         this.service = service;
     }
 
-    /** Says whether this node serves nobody now because it left. */
+    /** Leaves the cluster, and returns whether XMPP was disabled as a result. */
     public boolean leave(Request request) throws ConsoleException {
         boolean before = service.enabled();
         try {
@@ -39,7 +39,10 @@ public final class Departure {
         return before && !service.enabled();
     }
 
-    /** On disk before anybody is told, so that a node that ends in the middle serves nobody when it starts again. */
+    /**
+     * Disables XMPP. This is saved before other nodes are notified, so a node that crashes while leaving restarts with
+     * XMPP disabled.
+     */
     private CompletionStage<Void> silence() {
         try {
             service.enable(false);

@@ -17,7 +17,7 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.settings.NodeChanges;
 import org.trestle.node.settings.SharedSettings;
 
-/** Says in the log when this node begins and ceases to serve, and gives a new cluster its key and its first domain. */
+/** Logs when this node starts and stops serving, and initializes a new cluster's key and first domain. */
 public final class Readiness implements Capability {
     private static final Logger log = LoggerFactory.getLogger(Readiness.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
@@ -31,7 +31,7 @@ public final class Readiness implements Capability {
     private final Timers timers;
     private @Nullable Subscription subscription;
 
-    /** Only touched in turn. */
+    /** Accessed only on the thread of {@link NodeChanges}. */
     private boolean ready;
 
     public Readiness(
@@ -56,7 +56,7 @@ public final class Readiness implements Capability {
         return "readiness";
     }
 
-    /** Follows the cluster from now on. */
+    /** Subscribes to changes of the serving state. */
     @Override
     public void begin() {
         subscription = cluster.onServing(serves -> changes.later(() -> serving(serves)));
@@ -68,10 +68,11 @@ public final class Readiness implements Capability {
             log.info("READY node={} id={}", config.node().name(), cluster.self());
             ready = true;
         } else if (ready && cluster.status().role() == Role.JOINING) {
-            log.info("this node serves nobody while it changes its cluster");
+            log.info("this node refuses logins while it joins a cluster");
         } else if (ready) {
-            log.warn("NO QUORUM: this node has lost the majority of its cluster and serves nobody until it is back;"
-                    + " \"xmpp cluster status\" says what to do, also when the others are lost for good");
+            log.warn("NO QUORUM: this node cannot reach a majority of its cluster and refuses logins "
+                    + "until it does; \"xmpp cluster status\" shows what to do, including when the other "
+                    + "nodes are permanently lost");
         }
     }
 

@@ -2,10 +2,12 @@ package org.trestle.node.cluster;
 
 import org.trestle.node.shell.ConsoleException;
 
-/** Whether this node serves people: a node that leaves its cluster stops until somebody says otherwise. */
+/**
+ * Enables or disables XMPP on this node. A node that leaves its cluster stays disabled until an operator enables it.
+ */
 public interface ServiceSwitch {
     boolean enabled();
 
-    /** On disk before this returns. May block. */
+    /** Changes the setting and saves it to disk before returning. May block. */
     void enable(boolean serve) throws ConsoleException;
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster as its operator sees it: the {@code xmpp cluster} commands, and what the log says when this node begins and
- * ceases to serve. Imports the cluster's ports; knows of the services of the node that they can be switched off.
+ * The operator's view of the cluster: the {@code xmpp cluster} commands, and the log messages when this node starts or
+ * stops serving. Imports the cluster's API. Of the node's services, it knows only that they can be disabled.
  */
 @NullMarked
 package org.trestle.node.cluster;

@@ -3,11 +3,11 @@ package org.trestle.node.console;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Times as people say them. */
+/** Formats durations for display. */
 public final class Ages {
     private Ages() {}
 
-    /** "0.3 s", "45 s", "4 min 3 s", "3 h 2 min", "5 d 3 h". */
+    /** Formats a duration as "0.3 s", "45 s", "4 min 3 s", "3 h 2 min" or "5 d 3 h". */
     public static String words(Duration age) {
         long seconds = age.toSeconds();
         if (seconds < 10) {

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import org.trestle.turn.journal.Printable;
 
-/** What a command has answered: a value, and how it is told. */
+/** The result of a command, together with the fields that render it as text or JSON. */
 record Answer<R>(R value, Fields<R> told) {
     private static final Fields<String> FAILED = Fields.<String>of()
             .with("success", Schema.FLAG, message -> false)
@@ -14,7 +14,7 @@ record Answer<R>(R value, Fields<R> told) {
             .said(message -> "FAILURE: " + Printable.of(message) + "\n")
             .exit(message -> 1);
 
-    /** Of a command that could not be done. */
+    /** Returns the result of a command that failed. */
     static Answer<String> failed(String message) {
         return new Answer<>(message, FAILED);
     }
@@ -27,7 +27,7 @@ record Answer<R>(R value, Fields<R> told) {
         return told.exitCode(value);
     }
 
-    /** One JSON object in one line. */
+    /** Returns the result as one JSON object on a single line. */
     String json() {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(text)) {

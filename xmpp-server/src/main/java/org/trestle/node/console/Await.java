@@ -16,24 +16,28 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.node.shell.ConsoleException;
 
-/** Waits, on a thread of the console, for what the node does elsewhere, and puts its failures into words. */
+/** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
-    /** For one change of the replicated state; the state gives up by itself long before. */
+    /** The timeout for one change of the replicated state. The commit's own timeout is much shorter. */
     public static final Duration CHANGE = Duration.ofSeconds(30);
 
-    /** For a change of membership, which may have to copy all state to a new member. */
+    /** The timeout for a membership change, which may have to copy the whole state to a new member. */
     public static final Duration MEMBERSHIP = Duration.ofMinutes(5);
 
     private Await() {}
 
-    /** Waits for a change until it counts on every node that can be reached: what is typed next may go to any of them. */
+    /**
+     * Waits until every reachable node has applied a change, because the operator's next command may go to any of them.
+     */
     public static <T> T everywhere(Cluster cluster, CompletionStage<T> stage) throws ConsoleException {
         T result = done(stage, CHANGE);
         everywhere(cluster);
         return result;
     }
 
-    /** Waits, for a bounded time, until the other nodes that can be reached know what this one knows. */
+    /**
+     * Waits, for a bounded time, until the other reachable nodes have applied everything that this node has applied.
+     */
     public static void everywhere(Cluster cluster) throws ConsoleException {
         done(cluster.tables().everywhere().exceptionally(lost -> null), CHANGE);
     }
@@ -42,17 +46,21 @@ public final class Await {
         return done(stage, MEMBERSHIP);
     }
 
-    /** Waits for what may take long, tells how far it is, and ends by itself in any case. */
+    /** Waits for a long-running operation that reports its own progress and always terminates. */
     public static <T> T end(CompletionStage<T> stage) throws ConsoleException {
         return done(stage, Duration.ofDays(365));
     }
 
     public static <T> T done(CompletionStage<T> stage, Duration most) throws ConsoleException {
-        String late = "it may still happen: look with \"xmpp cluster status\", then type the command again";
+        String late = "the operation may still complete: check \"xmpp cluster status\", then retry the command";
         return result(stage, most, "no answer within " + most.toSeconds() + " s; " + late, Await::inWords);
     }
 
-    /** Waits for a part of this node, whose own words say why it failed; {@code late} is said when it takes too long. */
+    /**
+     * Waits for a local component whose exception messages are suitable for operators.
+     *
+     * @param late the error message on timeout
+     */
     public static <T> T part(CompletionStage<T> stage, Duration most, String late) throws ConsoleException {
         return result(stage, most, late, cause -> new ConsoleException(Failures.words(cause), cause));
     }
@@ -69,7 +77,7 @@ public final class Await {
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new ConsoleException(
-                    Obstacle.BUSY, "this node is stopping; type the command again when it runs", stopping);
+                    Obstacle.BUSY, "this node is shutting down; retry the command after it has restarted", stopping);
         }
     }
 
@@ -79,7 +87,9 @@ public final class Await {
         }
         if (failure instanceof StateFullException) {
             return new ConsoleException(
-                    Obstacle.BUSY, failure.getMessage() + " (\"xmpp cluster status\" shows how full it is)", failure);
+                    Obstacle.BUSY,
+                    failure.getMessage() + " (\"xmpp cluster status\" shows the size of the replicated state)",
+                    failure);
         }
         if (failure instanceof ClusterUnavailableException) {
             return new ConsoleException(
@@ -96,6 +106,6 @@ public final class Await {
         if (failure instanceof MembershipException) {
             return new ConsoleException(Obstacle.CONFLICT, String.valueOf(failure.getMessage()), failure);
         }
-        return new ConsoleException("an unexpected failure, which the node's log has in full: " + failure, failure);
+        return new ConsoleException("internal error (see the node's log for details): " + failure, failure);
     }
 }

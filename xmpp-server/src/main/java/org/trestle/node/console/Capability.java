@@ -4,12 +4,12 @@ import java.util.List;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Something that a node can do, such as relaying: what the node has to know of the package that does it. The node holds a
- * list of them, begins them in order, answers their commands, and stops them in reverse order. All methods may block.
+ * A subsystem of a node, such as the TURN relay. The node starts its capabilities in order, serves their commands, and
+ * stops them in reverse order. All methods may block.
  */
 public interface Capability extends AutoCloseable {
 
-    /** For the log. */
+    /** Returns the name used in log messages. */
     String name();
 
     /** Returns the commands of this capability: its static {@link CommandDefinition}s, bound to their handlers. */
@@ -17,23 +17,26 @@ public interface Capability extends AutoCloseable {
         return List.of();
     }
 
-    /** What must be right for it to serve, each with whether it is, and in words what to do; empty when it is not to run. */
+    /**
+     * Returns the results of checking the prerequisites for serving; a failed check names the remedy. The list is empty
+     * if the capability is disabled.
+     */
     default List<Check> checks() {
         return List.of();
     }
 
     /**
-     * What is wrong with it, or with what it needs, found out anew because somebody asks. Takes some seconds at most, and stops
-     * when its thread is interrupted.
+     * Diagnoses the capability and its dependencies on demand, and returns the problems found. Takes a few seconds at
+     * most, and stops when its thread is interrupted.
      */
     default List<Finding> findings() throws ConsoleException {
         return List.of();
     }
 
-    /** Starts it, if it is to run on this node. */
+    /** Starts the capability if it is enabled on this node. */
     default void begin() throws ConsoleException {}
 
-    /** Ends it, also when it never began. */
+    /** Stops the capability. May be called even if it was never started. */
     @Override
     default void close() throws ConsoleException {}
 }

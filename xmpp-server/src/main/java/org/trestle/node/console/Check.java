@@ -4,19 +4,22 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.trestle.turn.journal.Printable;
 
-/** A step that was done, or could not be done. */
+/** The outcome of one step or health check. */
 public record Check(boolean success, String message) {
-    /** Asks for an exit code that tells whether somebody is served; without it the code is 0, as scripts know it. */
+    /**
+     * The option that makes the exit code report whether the node is serving. Without it the exit code is 0, which
+     * existing scripts expect.
+     */
     public static final String OPTION = "--check";
 
-    /** That exit code when nobody is. */
+    /** The exit code with {@link #OPTION} when the node is not serving. */
     public static final int NOBODY_SERVED = 2;
 
     private static final Fields<Check> ONE = Fields.<Check>of()
             .with("success", Schema.FLAG, Check::success)
             .with("message", Schema.TEXT, Check::message);
 
-    /** How several are told; a failed one makes the whole a failure. */
+    /** The output of a list of checks. The command fails if any check failed. */
     public static final Fields<List<Check>> TOLD = Fields.<List<Check>>of()
             .with("success", Schema.FLAG, Check::all)
             .with("checks", Schema.list(ONE), checks -> checks)

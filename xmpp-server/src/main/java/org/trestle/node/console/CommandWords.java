@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.Words;
 import org.trestle.node.shell.ConsoleException;
 
-/** The words of commands: which command somebody means, and what may come next. */
+/** Matches typed words against command names, and lists the words that may follow. */
 public final class CommandWords {
     private final List<Verb<?>> verbs;
 
@@ -17,7 +17,10 @@ public final class CommandWords {
         this.verbs = List.copyOf(verbs);
     }
 
-    /** The command with the most words of those that were typed; one without further words only when nothing else is. */
+    /**
+     * Returns the longest command whose name is a prefix of the input, or null. A command that has subcommands and
+     * takes no arguments matches only if no further word follows.
+     */
     public @Nullable Verb<?> find(List<String> typed) {
         Verb<?> found = null;
         for (Verb<?> verb : verbs) {
@@ -36,7 +39,9 @@ public final class CommandWords {
         return found;
     }
 
-    /** Words of commands may be typed in any case: older runbooks say {@code callBridge}. Arguments stay as they are. */
+    /**
+     * Normalizes the case of command words, because older runbooks write {@code callBridge}. Arguments are not changed.
+     */
     List<String> inOurCase(List<String> typed) {
         List<String> words = new ArrayList<>(typed);
         for (int i = 0; i < words.size(); i++) {
@@ -53,15 +58,15 @@ public final class CommandWords {
         return words;
     }
 
-    /** What was typed, with the words of the command in full: {@code xm cl st} is {@code xmpp cluster status}. */
+    /** Expands abbreviated command words: {@code xm cl st} becomes {@code xmpp cluster status}. */
     public List<String> inFull(List<String> typed) throws ConsoleException {
         List<String> words = inOurCase(typed);
         for (int i = 0; i < words.size(); i++) {
             List<String> before = words.subList(0, i);
             List<String> meant = beginningWith(words.get(i), before);
             if (meant.size() > 1) {
-                throw new ConsoleException(
-                        "\"" + String.join(" ", words.subList(0, i + 1)) + "\" may be " + Words.alternatives(meant));
+                throw new ConsoleException("\"" + String.join(" ", words.subList(0, i + 1))
+                        + "\" is ambiguous: it may be " + Words.alternatives(meant));
             }
             if (meant.isEmpty()) {
                 break;
@@ -71,7 +76,10 @@ public final class CommandWords {
         return words;
     }
 
-    /** One when the word itself is there; none where arguments begin. */
+    /**
+     * Returns the command words that {@code word} abbreviates: only the word itself on an exact match, and none where
+     * an argument is expected.
+     */
     private List<String> beginningWith(String word, List<String> before) {
         Set<String> next = next(before);
         if (next.contains(word)) {
@@ -93,7 +101,7 @@ public final class CommandWords {
         List<String> known = List.copyOf(next(typed.subList(0, depth)));
         String before = String.join(" ", typed.subList(0, depth));
         if (depth == typed.size()) {
-            return new ConsoleException("\"" + before + "\" wants a word after it: " + Words.alternatives(known));
+            return new ConsoleException("\"" + before + "\" needs a subcommand: " + Words.alternatives(known));
         }
         String word = typed.get(depth);
         List<String> near = before.isEmpty() ? inFamilies(word) : List.of();
@@ -101,9 +109,9 @@ public final class CommandWords {
             near = Words.near(word, known);
         }
         String prefix = before.isEmpty() ? "" : before + " ";
-        return new ConsoleException("there is no command \"" + prefix + word + "\"; "
+        return new ConsoleException("unknown command \"" + prefix + word + "\"; "
                 + (near.isEmpty()
-                        ? "known here: " + String.join(", ", known)
+                        ? "available: " + String.join(", ", known)
                         : "did you mean "
                                 + Words.alternatives(near.stream()
                                         .map(match -> "\"" + prefix + match + "\"")
@@ -111,7 +119,10 @@ public final class CommandWords {
                                 + "?"));
     }
 
-    /** The commands of which somebody left out the first word; "doctor" is a program of its own in a shell. */
+    /**
+     * Returns the commands that match if the user omitted their first word. This happens with "doctor", which stands
+     * alone in a shell.
+     */
     private List<String> inFamilies(String word) {
         return verbs.stream()
                 .filter(verb -> verb.path().size() > 1 && verb.path().get(1).equals(word))
@@ -120,7 +131,7 @@ public final class CommandWords {
                 .toList();
     }
 
-    /** The words that may follow. */
+    /** Returns the command words that may follow these words. */
     public Set<String> next(List<String> words) {
         Set<String> next = new TreeSet<>();
         for (Verb<?> verb : verbs) {
@@ -132,7 +143,7 @@ public final class CommandWords {
         return next;
     }
 
-    /** All commands that begin with these words. */
+    /** Returns all commands whose names begin with these words. */
     public List<Verb<?>> under(List<String> words) {
         return verbs.stream()
                 .filter(verb -> verb.path().size() >= words.size()

@@ -16,7 +16,7 @@ import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 import org.trestle.turn.journal.Printable;
 
-/** Finds the command in what was typed, runs it, and shows its answer. */
+/** Parses a command line, runs the command, and prints its result. */
 public final class Commands implements Console {
     private static final Logger log = LoggerFactory.getLogger(Commands.class);
     private static final String JSON = "--json";
@@ -31,7 +31,7 @@ public final class Commands implements Console {
     private final CommandWords words;
     private final Proposals proposals;
 
-    /** What help answers. */
+    /** The result of the help command. */
     private record Page(String text, List<Verb<?>> commands) {}
 
     public Commands(List<Verb<?>> verbs) {
@@ -40,12 +40,11 @@ public final class Commands implements Console {
         this.proposals = new Proposals(words);
     }
 
-    /** All of them. */
     public List<Verb<?>> verbs() {
         return verbs;
     }
 
-    /** All of them in the words of {@code help --json}, for other programs. */
+    /** Returns all commands in the format of {@code help --json}. */
     public String described() {
         return Printable.json(new Answer<>(new Page("", verbs), HELP_PAGE).json());
     }
@@ -56,10 +55,10 @@ public final class Commands implements Console {
     }
 
     /**
-     * Who types.
+     * The user who enters a command.
      *
-     * @param right what he may do
-     * @param brief whether he may shorten the words of commands, as long as it is plain which one he means
+     * @param right the user's permission
+     * @param brief whether command words may be abbreviated, as long as they stay unambiguous
      */
     public record Typist(Verb.Right right, boolean brief) {}
 
@@ -71,9 +70,9 @@ public final class Commands implements Console {
         } catch (ConsoleException refused) {
             answer = Answer.failed(String.valueOf(refused.getMessage()));
         } catch (RuntimeException ours) {
-            // The last resort of a command: its operator hears of it, the log has all of it.
-            log.error("console: {} failed unexpectedly", invocation.program(), ours);
-            answer = Answer.failed("an unexpected failure, which the node's log has in full: " + ours);
+            // Last-resort handler: the operator gets a short message, and the log gets the stack trace.
+            log.error("console: internal error in {}", invocation.program(), ours);
+            answer = Answer.failed("internal error (see the node's log for details): " + ours);
         }
         String text = typist.brief() ? answer.text() : proposals.inShell(answer.text(), invocation.program());
         terminal.out(json ? Printable.json(answer.json()) : Printable.lines(text));
@@ -87,7 +86,8 @@ public final class Commands implements Console {
             typed.add(invocation.program());
         }
         typed.addAll(invocation.arguments());
-        if (typed.size() > 1 && typed.get(0).equals("trestle")) { // as it is typed in a shell, at a prompt of ours
+        if (typed.size() > 1
+                && typed.get(0).equals("trestle")) { // the shell form of a command, entered at the SSH prompt
             typed.remove(0);
         }
         boolean json = typed.remove(JSON);
@@ -122,12 +122,13 @@ public final class Commands implements Console {
         if (!typist.right().covers(verb.needs(request.options().keySet()))) {
             throw new ConsoleException(
                     Obstacle.FORBIDDEN,
-                    "this account may look, and not change anything or see secrets (\"user list\" shows the roles)");
+                    "this account is read-only: it cannot make changes or see secrets (\"user list\" "
+                            + "shows the roles)");
         }
         return verb.answer(request);
     }
 
-    /** The command that these words begin with, or null. */
+    /** Returns the command that these words begin with, or null. */
     public @Nullable Verb<?> find(List<String> typed) {
         return words.find(typed);
     }
@@ -158,7 +159,7 @@ public final class Commands implements Console {
             } else if (++i < words.size()) {
                 options.put(option, words.get(i));
             } else {
-                throw new ConsoleException(option + " wants a value after it; usage: " + verb.line());
+                throw new ConsoleException(option + " needs a value; usage: " + verb.line());
             }
         }
         String missing = verb.usage().missing(arguments.size());
@@ -167,7 +168,7 @@ public final class Commands implements Console {
         }
         int most = verb.usage().most();
         if (arguments.size() > most) {
-            throw new ConsoleException("\"" + arguments.get(most) + "\" is too much; usage: " + verb.line());
+            throw new ConsoleException("unexpected argument \"" + arguments.get(most) + "\"; usage: " + verb.line());
         }
         return new Request(arguments, options, terminal, json);
     }
@@ -178,11 +179,15 @@ public final class Commands implements Console {
         known.add(JSON);
         known.add(HELP);
         List<String> near = Words.near(option, known);
-        return new ConsoleException("there is no option " + option + "; "
+        return new ConsoleException("unknown option " + option + "; "
                 + (near.isEmpty() ? "usage: " + verb.line() : "did you mean " + Words.alternatives(near) + "?"));
     }
 
-    /** @param options those that all commands take */
+    /**
+     * Returns the help for the commands that begin with the typed words.
+     *
+     * @param options the options that all commands accept
+     */
     private Answer<?> help(@Nullable Verb<?> verb, List<String> typed, String options) throws ConsoleException {
         List<Verb<?>> shown = words.under(typed);
         if (shown.isEmpty()) {
@@ -204,7 +209,7 @@ public final class Commands implements Console {
                     .append('\n');
         }
         if (verb == null || shown.size() > 1) {
-            text.append("Every command takes " + options + ".\n");
+            text.append("Every command accepts " + options + ".\n");
         }
         return new Answer<>(new Page(text.toString(), shown), HELP_PAGE);
     }

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.trestle.turn.journal.Printable;
 
-/** A change that was made, in words. */
+/** The confirmation messages of a successful change. */
 public record Done(List<String> lines) {
-    /** How it is told; each line begins with SUCCESS. */
+    /** The output format; each line of text begins with SUCCESS. */
     public static final Fields<Done> TOLD = Fields.<Done>of()
             .with("success", Schema.FLAG, done -> true)
             .with("messages", Schema.list(Schema.TEXT), Done::lines)

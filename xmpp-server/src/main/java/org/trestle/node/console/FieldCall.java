@@ -12,7 +12,10 @@ import org.trestle.node.config.Words;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 
-/** A command with its arguments and options as fields ({@link Usage.Parameter#field}), as programs send them. */
+/**
+ * Invokes a command whose arguments and options are given as named fields ({@link Usage.Parameter#field}), as the HTTP
+ * API receives them.
+ */
 public final class FieldCall {
     private final Verb<?> verb;
     private final Map<String, List<String>> left;
@@ -21,11 +24,11 @@ public final class FieldCall {
     private final Map<String, String> options = new HashMap<>();
 
     /**
-     * What came of it.
+     * The result of the call.
      *
-     * @param exit as on the console: 0 is done
+     * @param exit the console's exit code; 0 means success
      * @param json the same object as with {@code --json}
-     * @param notes what was told beside it
+     * @param notes the progress messages and warnings that the command printed
      */
     public record Outcome(int exit, String json, List<String> notes) {}
 
@@ -34,7 +37,7 @@ public final class FieldCall {
         this.left = new LinkedHashMap<>(fields);
     }
 
-    /** Runs the command for somebody who may do so much; may block. */
+    /** Runs the command on behalf of a caller with the given permission. May block. */
     public static Outcome run(Verb<?> verb, Map<String, List<String>> fields, Verb.Right right)
             throws ConsoleException, IOException {
         FieldCall call = new FieldCall(verb, fields);
@@ -42,7 +45,7 @@ public final class FieldCall {
         call.options();
         call.nothingLeft();
         if (!right.covers(verb.needs(call.options.keySet()))) {
-            throw new ConsoleException(Obstacle.FORBIDDEN, "secrets are for those who may change them");
+            throw new ConsoleException(Obstacle.FORBIDDEN, "this account is read-only and cannot see secrets");
         }
         Answer<?> answer = verb.answer(new Request(call.arguments, call.options, call.terminal));
         return new Outcome(answer.exit(), Printable.json(answer.json()), call.terminal.notes());
@@ -61,7 +64,7 @@ public final class FieldCall {
             }
             if (gap != null) {
                 throw new ConsoleException(
-                        "the field \"" + parameter.field() + "\" counts only together with \"" + gap + "\"");
+                        "the field \"" + parameter.field() + "\" also requires the field \"" + gap + "\"");
             }
             if (!parameter.repeated()) {
                 one(parameter, values);
@@ -90,14 +93,15 @@ public final class FieldCall {
             } else if (value.isEmpty() || value.equals("true")) {
                 options.put(option.name(), "");
             } else if (!value.equals("false")) {
-                throw new ConsoleException("the field \"" + option.field() + "\" is true or false");
+                throw new ConsoleException("the field \"" + option.field() + "\" must be true or false");
             }
         }
     }
 
     private static String one(Usage.Parameter parameter, List<String> values) throws ConsoleException {
         if (values.size() != 1) {
-            throw new ConsoleException("the field \"" + parameter.field() + "\" has one value, not " + values.size());
+            throw new ConsoleException(
+                    "the field \"" + parameter.field() + "\" must have one value, not " + values.size());
         }
         return values.get(0);
     }
@@ -105,7 +109,7 @@ public final class FieldCall {
     private void nothingLeft() throws ConsoleException {
         for (String unknown : left.keySet()) {
             List<String> near = Words.near(unknown, fields());
-            throw new ConsoleException("there is no field \"" + unknown + "\"; "
+            throw new ConsoleException("unknown field \"" + unknown + "\"; "
                     + (near.isEmpty() ? known() : "did you mean " + Words.alternatives(near) + "?"));
         }
     }
@@ -113,7 +117,7 @@ public final class FieldCall {
     private String known() {
         List<String> fields = fields();
         return fields.isEmpty()
-                ? "\"" + verb.words() + "\" takes none"
+                ? "\"" + verb.words() + "\" takes no fields"
                 : "\"" + verb.words() + "\" takes " + String.join(", ", fields);
     }
 

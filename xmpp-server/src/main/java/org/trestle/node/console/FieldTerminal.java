@@ -16,12 +16,12 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.UnusableFileException;
 
-/** Nobody to ask: files and secrets came with the command. */
+/** A non-interactive terminal, whose files and secrets are supplied with the request. */
 final class FieldTerminal implements Terminal {
     private static final int MOST_NOTES = 100;
     private static final int MOST_CONTENT = 8 << 20;
 
-    /** RFC 2397, and the name that the file has where it comes from. */
+    /** Matches the header of a data URL (RFC 2397), with an optional parameter for the original file name. */
     private static final Pattern DATA = Pattern.compile(
             "data:[\\w.+/-]*(;(?!base64,|name=)[\\w=.-]*)*(;name=(?<name>[^;,]*))?;base64,", Pattern.DOTALL);
 
@@ -32,8 +32,9 @@ final class FieldTerminal implements Terminal {
     private record Secret(String field, @Nullable String value) {}
 
     /**
-     * Takes what a field says of a file, and returns the name to go on with: the file's content as text of more than one line
-     * or as a {@code data:} URL in base64, or a word, such as the name of a file that the node has.
+     * Interprets the value of a file field and returns the file name to pass to the command. Multi-line text and a
+     * base64 {@code data:} URL are stored as the file's content. Any other value, such as the name of a file on the
+     * node, is returned unchanged.
      */
     String keep(String field, String value) throws ConsoleException {
         Matcher data = DATA.matcher(value);
@@ -44,7 +45,10 @@ final class FieldTerminal implements Terminal {
         return value.indexOf('\n') < 0 ? value : keep(field, null, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** As if each field were a directory: two files may have one name. One without a name gets that of the field. */
+    /**
+     * Stores a file under a directory named after its field, so that two files may have the same name. An unnamed file
+     * is named after the field.
+     */
     private String keep(String field, @Nullable String name, byte[] content) {
         String own =
                 name == null || name.isEmpty() ? field.replaceFirst("-file$", "") + ".pem" : name.replace('/', '_');
@@ -57,11 +61,11 @@ final class FieldTerminal implements Terminal {
         try {
             return Base64.getDecoder().decode(base64);
         } catch (IllegalArgumentException wrong) {
-            throw new ConsoleException("the file in the field \"" + field + "\" is not in base64", wrong);
+            throw new ConsoleException("the file in the field \"" + field + "\" is not valid base64", wrong);
         }
     }
 
-    /** Takes a secret, or that there is none. */
+    /** Records the secret for an option; a null value means that the request omitted it. */
     void secret(String option, String field, @Nullable String value) {
         secrets.put(option, new Secret(field, value));
     }
@@ -87,13 +91,13 @@ final class FieldTerminal implements Terminal {
         byte[] content = files.get(name);
         if (content == null) {
             throw new ConsoleException(
-                    "a file is sent as its content, with the end of its first line, or as data:;base64,…; there is none in"
-                            + " this request");
+                    "the request does not contain the file; send its content as text with at least one "
+                            + "line break, or as data:;base64,…");
         }
         return content;
     }
 
-    /** Comes back in the answer, as files come in: a {@code data:} URL in base64. */
+    /** Creates a file that is returned in the response as a base64 {@code data:} URL, the same form as for uploads. */
     @Override
     public NewFile create(String name, boolean replace) {
         return new NewFile() {
@@ -102,8 +106,8 @@ final class FieldTerminal implements Terminal {
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
                 if (content.size() + length > MOST_CONTENT) {
-                    throw new UnusableFileException(name + " is bigger than " + (MOST_CONTENT >> 20)
-                            + " MiB, which is too much for an answer over HTTPS; type the command on a node");
+                    throw new UnusableFileException(name + " is larger than " + (MOST_CONTENT >> 20)
+                            + " MiB, the limit for a response over HTTPS; run the command on a node");
                 }
                 content.write(bytes, offset, length);
             }
@@ -118,7 +122,7 @@ final class FieldTerminal implements Terminal {
 
     @Override
     public String secret(String prompt) throws ConsoleException {
-        throw new ConsoleException("there is nobody to ask");
+        throw new ConsoleException("cannot prompt for input in an API request");
     }
 
     @Override

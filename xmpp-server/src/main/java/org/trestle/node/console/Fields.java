@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.journal.Printable;
 
 /**
- * What a whole of type {@code T} has to tell: each field once, with the name that programs know and, when it has a line of
- * its own, the label that people read. Immutable; each method returns another one.
+ * Describes how a value of type {@code T} is rendered. Each field is declared once, with its JSON name and, if it has
+ * its own line of text output, its label. Immutable; each builder method returns a new instance.
  */
 public final class Fields<T> implements Schema<T> {
-    /** What people read where nothing is set. */
+    /** The text shown for a value that is not set. */
     static final String NONE = "none";
 
     private final List<Field<T, ?>> fields;
@@ -30,7 +30,7 @@ public final class Fields<T> implements Schema<T> {
         this.exit = exit;
     }
 
-    /** Takes a field's value out of a whole; null when it is not set. */
+    /** Extracts a field's value; returns null if it is not set. */
     @FunctionalInterface
     public interface Getter<T, V> {
         @Nullable
@@ -40,8 +40,8 @@ public final class Fields<T> implements Schema<T> {
     /**
      * One field.
      *
-     * @param label empty when it has no line of its own
-     * @param optional whether it is left out while it is not set
+     * @param label empty if the field has no line of its own in text output
+     * @param optional whether the field is omitted when it is not set
      */
     private record Field<T, V>(String label, String name, boolean optional, Schema<V> schema, Getter<T, V> getter) {
 
@@ -70,27 +70,27 @@ public final class Fields<T> implements Schema<T> {
         }
     }
 
-    /** No fields yet. */
+    /** Returns an instance without fields. */
     public static <T> Fields<T> of() {
         return new Fields<>(List.of(), null, whole -> 0);
     }
 
-    /** A field with a line of its own. */
+    /** Adds a field that has its own line in text output. */
     public <V> Fields<T> with(String label, String name, Schema<V> schema, Getter<T, V> getter) {
         return with(new Field<>(label, name, false, schema, getter));
     }
 
-    /** A field that only programs are told by name. */
+    /** Adds a field that appears only in JSON. */
     public <V> Fields<T> with(String name, Schema<V> schema, Getter<T, V> getter) {
         return with(new Field<>("", name, false, schema, getter));
     }
 
-    /** A field with a line of its own, which is not there while it is not set. */
+    /** Adds a field that has its own line in text output and is omitted when it is not set. */
     public <V> Fields<T> optional(String label, String name, Schema<V> schema, Getter<T, V> getter) {
         return with(new Field<>(label, name, true, schema, getter));
     }
 
-    /** A field that only programs are told by name, and that is not there while it is not set. */
+    /** Adds a field that appears only in JSON and is omitted when it is not set. */
     public <V> Fields<T> optional(String name, Schema<V> schema, Getter<T, V> getter) {
         return with(new Field<>("", name, true, schema, getter));
     }
@@ -101,17 +101,20 @@ public final class Fields<T> implements Schema<T> {
         return new Fields<>(more, words, exit);
     }
 
-    /** With a text of its own, whose lines are ended, in place of a line for each label. */
+    /** Replaces the labelled lines with custom text, in which every line must end with a newline. */
     public Fields<T> said(Function<T, String> text) {
         return new Fields<>(fields, text, exit);
     }
 
-    /** With an exit code: 0 is done, 1 is not done; commands may have others. */
+    /** Sets the exit code: 0 for success and 1 for failure. Some commands use further codes. */
     public Fields<T> exit(ToIntFunction<T> code) {
         return new Fields<>(fields, words, code);
     }
 
-    /** Several of a kind under one name, each after a line of stars; {@code none} is said when there are none. */
+    /**
+     * Describes a list under one JSON name. In text, each element follows a line of asterisks, and an empty list prints
+     * {@code none}.
+     */
     public static <T> Fields<List<T>> blocks(String name, Fields<T> each, String none) {
         return Fields.<List<T>>of()
                 .with(name, Schema.list(each), all -> all)
@@ -120,7 +123,9 @@ public final class Fields<T> implements Schema<T> {
                         : all.stream().map(one -> "***\n" + each.text(one)).collect(Collectors.joining()));
     }
 
-    /** Several of a kind under one name, a line each; {@code none} is said when there are none. */
+    /**
+     * Describes a list under one JSON name. In text, each element is one line, and an empty list prints {@code none}.
+     */
     public static <T> Fields<List<T>> lines(
             String name, Schema<? super T> each, Function<T, String> line, String none) {
         return Fields.<List<T>>of()
@@ -130,12 +135,12 @@ public final class Fields<T> implements Schema<T> {
                         : all.stream().map(one -> line.apply(one) + "\n").collect(Collectors.joining()));
     }
 
-    /** For people: lines, each ended. */
+    /** Returns the text output; every line ends with a newline. */
     public String text(T whole) {
         return words == null ? labelled(whole) : words.apply(whole);
     }
 
-    /** A line for each label, their colons below each other. */
+    /** Formats one line per label, with the colons aligned. */
     private String labelled(T whole) {
         int width = fields.stream()
                 .filter(field -> !field.lines(whole).isEmpty())
@@ -155,7 +160,7 @@ public final class Fields<T> implements Schema<T> {
         return text.toString();
     }
 
-    /** The exit code of a command that answers this. */
+    /** Returns the exit code of a command with this result. */
     int exitCode(T whole) {
         return exit.applyAsInt(whole);
     }
@@ -173,7 +178,7 @@ public final class Fields<T> implements Schema<T> {
     public void describe(JsonGenerator json) throws IOException {
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
-        Set<String> told = new HashSet<>(); // a name may have two labels, one of which is there at a time
+        Set<String> told = new HashSet<>(); // a name may have two labels, of which only one is shown at a time
         for (Field<T, ?> field : fields) {
             if (told.add(field.name())) {
                 field.describe(json);
@@ -185,7 +190,7 @@ public final class Fields<T> implements Schema<T> {
                 .map(Field::name)
                 .distinct()
                 .toList();
-        if (!required.isEmpty()) { // an empty list is not allowed everywhere
+        if (!required.isEmpty()) { // some JSON Schema versions forbid an empty list
             json.writeArrayFieldStart("required");
             for (String name : required) {
                 json.writeString(name);

@@ -4,28 +4,28 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Something that is wrong, or soon will be, as one part of the node has found out.
+ * A current or imminent problem that a subsystem of the node has detected.
  *
- * @param layer what it is a part of: trouble below explains trouble above
- * @param stops what does not work because of it; empty when all still works
- * @param words what is wrong, with the evidence
- * @param cure what to do, or to type
- * @param mayStop what does not work because of it when credentials are refused there
+ * @param layer the layer of the problem; a problem in a lower layer explains problems in higher ones
+ * @param stops the functions that fail because of it; empty if everything still works
+ * @param words the description, with evidence
+ * @param cure the remedy, often a command to run
+ * @param mayStop the functions that are attributed to this problem if their credentials are being refused
  */
 public record Finding(Layer layer, Set<Purpose> stops, String words, String cure, Set<Purpose> mayStop) {
 
-    /** From the ground up. */
+    /** The layers, from lowest to highest. */
     public enum Layer {
         /** Disk, clock, files, ports. */
         MACHINE,
         CLUSTER,
-        /** What is switched off, or not set. */
+        /** A service that is disabled or not configured. */
         SERVICE,
         CERTIFICATE,
         NAMES,
         /** Secrets and credentials. */
         LOGIN,
-        /** What is between here and there. */
+        /** The network path between the endpoints. */
         NETWORK
     }
 
@@ -44,7 +44,7 @@ public record Finding(Layer layer, Set<Purpose> stops, String words, String cure
         this(layer, stops, words, cure, Set.of());
     }
 
-    /** What does not work, for programs. */
+    /** Returns the JSON names of the functions that fail. */
     public List<String> stopped() {
         return stops.stream().sorted().map(Purpose::word).toList();
     }

@@ -2,7 +2,7 @@ package org.trestle.node.console;
 
 import java.time.Duration;
 
-/** Tells the operator every few seconds how far a long command is, and the command whether the operator is still there. */
+/** Reports the progress of a long command every few seconds, and detects when the operator has disconnected. */
 public final class Progress {
     private static final long SECONDS_BETWEEN = 5;
 
@@ -11,13 +11,13 @@ public final class Progress {
     private final long start = System.nanoTime();
     private long told = start;
 
-    /** {@code what} is counted, such as "users". */
+    /** Creates a reporter; {@code what} names the items that are counted, such as "users". */
     public Progress(Request request, String what) {
         this.request = request;
         this.what = what;
     }
 
-    /** Returns false when nobody is at the other end any more. */
+    /** Reports progress if a report is due. Returns false if the operator has disconnected. */
     public boolean at(int done, int total) {
         long now = System.nanoTime();
         if (done == 0 || done == total || Duration.ofNanos(now - told).toSeconds() < SECONDS_BETWEEN) {
@@ -25,6 +25,7 @@ public final class Progress {
         }
         told = now;
         Duration left = Duration.ofNanos((now - start) / done * (total - done));
-        return request.progress(done + " of " + total + " " + what + ", " + Ages.words(left.plusSeconds(1)) + " to go");
+        return request.progress(
+                done + " of " + total + " " + what + ", " + Ages.words(left.plusSeconds(1)) + " remaining");
     }
 }

@@ -5,11 +5,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The commands that answers propose, as people can type them in a shell: a package installation has the programs {@code trestle}
- * and {@code xmpp} alone. {@code trestle} knows all commands everywhere; those of {@code node} are no program anywhere.
+ * Rewrites the commands that messages suggest so that they can be run in a shell. A package installation has only the
+ * programs {@code trestle} and {@code xmpp}. {@code trestle} accepts every command; there is never a program named
+ * {@code node}.
  */
 final class Proposals {
-    /** In quotation marks, or behind a colon at the end of a sentence. */
+    /** Matches a command after a double quote, or after a colon at the end of a sentence. */
     private static final Pattern PROPOSED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
 
     private final CommandWords words;
@@ -18,7 +19,12 @@ final class Proposals {
         this.words = words;
     }
 
-    /** @param program that somebody has typed: who has one of the others has all of them */
+    /**
+     * Prefixes suggested commands with {@code trestle} where necessary.
+     *
+     * @param program the program that the user ran; if it is neither {@code trestle} nor {@code xmpp}, all programs are
+     *     installed
+     */
     String inShell(String text, String program) {
         boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");
         return PROPOSED.matcher(text).replaceAll(found -> {

@@ -1,8 +1,8 @@
 package org.trestle.node.console;
 
-/** What a server is there for, in the order in which people ask whether it works. */
+/** The main functions of the server, in the order in which diagnostics report them. */
 public enum Purpose {
-    LOGINS("logins", "people can log in"),
+    LOGINS("logins", "users can log in"),
     BRIDGES("callBridges", "call bridges can connect"),
     MEDIA("media", "media from outside is relayed");
 
@@ -14,12 +14,12 @@ public enum Purpose {
         this.words = words;
     }
 
-    /** For programs. */
+    /** Returns the name used in JSON. */
     public String word() {
         return word;
     }
 
-    /** A sentence that is true when it works. */
+    /** Returns a sentence that is true when the function works. */
     public String words() {
         return words;
     }

@@ -8,15 +8,15 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
 /**
- * A command with its arguments.
+ * The parsed arguments of a command invocation.
  *
- * @param arguments what follows the command's words, options taken out
- * @param options option to value, or to the empty text when it takes none
- * @param whole whether a program reads the answer, once it is complete
+ * @param arguments the positional arguments that follow the command's name
+ * @param options the value of each option; empty for a flag
+ * @param whole whether the caller is a program that reads the output only when it is complete
  */
 public record Request(List<String> arguments, Map<String, String> options, Terminal terminal, boolean whole) {
 
-    /** From a program. */
+    /** Creates a request from a program. */
     public Request(List<String> arguments, Map<String, String> options, Terminal terminal) {
         this(arguments, options, terminal, true);
     }
@@ -25,12 +25,12 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
         return arguments.get(index);
     }
 
-    /** The argument, or null when fewer were given. */
+    /** Returns the argument, or null if fewer were given. */
     public @Nullable String argumentOrNull(int index) {
         return index < arguments.size() ? arguments.get(index) : null;
     }
 
-    /** Whether the only argument is the word {@code none}: what was set counts no longer. */
+    /** Returns whether the only argument is {@code none}, which clears a setting. */
     public boolean isNone() {
         return arguments.size() == 1 && arguments.get(0).equalsIgnoreCase("none");
     }
@@ -44,8 +44,8 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
     }
 
     /**
-     * Tells a step of a long command, beside the answer. Returns false when the operator has left; most commands go on all the
-     * same, for they may not stop in the middle.
+     * Prints a progress message to standard error. Returns false if the operator has disconnected; most commands
+     * continue anyway, because they must not stop halfway.
      */
     public boolean progress(String step) {
         try {
@@ -57,8 +57,9 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
     }
 
     /**
-     * A secret from the file that {@code option} names ({@code -} is standard input, see {@link SecretLine}), else asked for,
-     * twice when {@code twice}; or what came with the command in place of both.
+     * Returns a secret. A value supplied with the request takes precedence. Otherwise the secret is read from the file
+     * that {@code option} names ({@code -} is standard input, see {@link SecretLine}), or else prompted for, with
+     * confirmation if {@code twice} is set.
      */
     public String secret(String option, String what, boolean twice) throws IOException, ConsoleException {
         String given = terminal.given(option);
@@ -71,7 +72,7 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
             throw new ConsoleException("the " + what + " is empty; nothing was changed");
         }
         if (twice && given == null && !first.equals(ask("Enter " + what + " again: ", option, what))) {
-            throw new ConsoleException("the two are not the same; nothing was changed");
+            throw new ConsoleException("the two entries do not match; nothing was changed");
         }
         return first;
     }

@@ -6,9 +6,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was done, and the file that came of it.
+ * The confirmation messages of a command that may produce a file.
  *
- * @param file its full name, or its content as a {@code data:} URL where there is nobody to write a file for; null when there is none
+ * @param file the file's full path, or its content as a {@code data:} URL if the caller has no file system; null if
+ *     there is no file
  */
 public record Saved(List<String> lines, @Nullable String file) {
     private static final Pattern CONTENT = Pattern.compile("data:;name=([^;]*);.*", Pattern.DOTALL);
@@ -23,7 +24,7 @@ public record Saved(List<String> lines, @Nullable String file) {
         lines = List.copyOf(lines);
     }
 
-    /** How people call the file. */
+    /** Returns the file name to display. */
     public static String name(String file) {
         Matcher content = CONTENT.matcher(file);
         return content.matches() ? content.group(1) : file;

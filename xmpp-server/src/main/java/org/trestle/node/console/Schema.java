@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 
-/** How one kind of value is told: to programs as JSON, to people in words; and to tools, as JSON Schema has it. */
+/** Describes how one type of value is rendered as JSON and as text, and provides its JSON Schema. */
 public interface Schema<V> {
 
     void write(JsonGenerator json, V value) throws IOException;
 
-    /** The members of its JSON Schema; the caller opens and closes the object. */
+    /** Writes the members of the JSON Schema; the caller opens and closes the object. */
     void describe(JsonGenerator json) throws IOException;
 
-    /** What stands behind a label: one line, or one for each part. */
+    /** Returns the text that follows the label: one line, or one line per element. */
     default List<String> lines(V value) {
         return List.of(value.toString());
     }
@@ -24,7 +24,7 @@ public interface Schema<V> {
     Schema<Number> NUMBER = leaf("integer", (json, value) -> json.writeNumber(value.longValue()));
     Schema<Boolean> FLAG = leaf("boolean", JsonGenerator::writeBoolean);
 
-    /** A number that people read in words. */
+    /** Returns the schema of a number that has a custom text form. */
     static Schema<Integer> numberAs(IntFunction<String> words) {
         return new Schema<>() {
             @Override
@@ -44,7 +44,7 @@ public interface Schema<V> {
         };
     }
 
-    /** Several, which share a line. */
+    /** Returns the schema of a list whose elements share one line of text. */
     static <V> Schema<Collection<? extends V>> list(Schema<V> each) {
         return new Several<>(each) {
             @Override
@@ -57,7 +57,7 @@ public interface Schema<V> {
         };
     }
 
-    /** Several, each in a line of its own. */
+    /** Returns the schema of a list with one line of text per element. */
     static <V> Schema<Collection<? extends V>> column(Schema<V> each) {
         return new Several<>(each) {
             @Override
@@ -69,7 +69,7 @@ public interface Schema<V> {
         };
     }
 
-    /** Values by names that are not known before. */
+    /** Returns the schema of an object whose keys are not known in advance. */
     static <V> Schema<Map<String, ? extends V>> map(Schema<V> each) {
         return new Schema<>() {
             @Override
@@ -92,7 +92,7 @@ public interface Schema<V> {
         };
     }
 
-    /** Writes a value that has no parts. */
+    /** Writes a scalar value. */
     @FunctionalInterface
     interface Writer<V> {
         void write(JsonGenerator json, V value) throws IOException;
@@ -112,7 +112,7 @@ public interface Schema<V> {
         };
     }
 
-    /** An array. */
+    /** The schema of a JSON array. */
     abstract class Several<V> implements Schema<Collection<? extends V>> {
         private final Schema<V> each;
 

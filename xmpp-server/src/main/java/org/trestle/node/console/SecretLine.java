@@ -6,11 +6,11 @@ import org.trestle.auth.sheet.Letters;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The secret in a file that a person or a program wrote: its first line that is not empty, for password managers put notes
- * below. What may be another secret than the one meant is refused; nobody could see it later.
+ * Reads a secret from a file. The secret is the first non-empty line, because password managers put notes below it.
+ * Ambiguous input is rejected, because a wrong secret cannot be inspected later.
  */
 public final class SecretLine {
-    /** As in "password: secret". */
+    /** Matches a labelled line such as "password: secret". */
     private static final Pattern LABEL = Pattern.compile(
             "(?iu)\\s*(password|passwd|pass|secret|passwort|kennwort|mot de passe|contraseña)\\s*[:=].*");
 
@@ -22,20 +22,20 @@ public final class SecretLine {
                 .filter(each -> !Letters.trim(each).isEmpty())
                 .toList();
         if (lines.isEmpty()) {
-            throw new ConsoleException("the " + what + " is empty: there is nothing in " + name);
+            throw new ConsoleException("the " + what + " is empty: no text in " + name);
         }
         String line = lines.get(0);
         if (!Letters.isWhole(line)) {
             throw new ConsoleException("the " + what + " in " + name + " is not UTF-8; " + Letters.ADVICE);
         }
         if (!line.equals(Letters.trim(line))) {
-            throw new ConsoleException(
-                    "the " + what + " in " + name
-                            + " has blanks before or behind it, which may be such that nobody sees; remove them, or type it without a file if they belong to it");
+            throw new ConsoleException("the " + what + " in " + name
+                    + " has leading or trailing whitespace, which may be invisible; remove it, or enter "
+                    + "the value at the prompt if the whitespace is intended");
         }
         if (LABEL.matcher(line).matches()) {
             throw new ConsoleException("the first line of " + name + " has a label before the " + what
-                    + "; leave only the " + what + " there, or type it without a file if that is all of it");
+                    + "; remove the label, or enter the value at the prompt if the whole line is intended");
         }
         return line;
     }

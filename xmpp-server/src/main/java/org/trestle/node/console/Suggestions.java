@@ -9,22 +9,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.ConsoleException;
 
-/** What may come next behind words that somebody has typed. */
+/** Suggests what may follow the words that a user has typed, for completion and inline help. */
 public final class Suggestions {
     private final CommandWords commands;
     private final Values values;
 
-    /** What is known of the values that an argument may have now; empty when nothing is. */
+    /** Supplies the values that an argument can currently have; empty if they are unknown. */
     @FunctionalInterface
     public interface Values {
         List<String> of(Verb<?> verb, Usage.Parameter parameter);
     }
 
     /**
-     * One of them.
+     * One suggestion.
      *
-     * @param word what can be typed; null when {@code shown} only says what is wanted
-     * @param words what it means
+     * @param word the text to insert; null if {@code shown} is only a placeholder
+     * @param words the description
      */
     public record Suggestion(@Nullable String word, String shown, String words) {
         private static Suggestion of(String word, String words) {
@@ -32,16 +32,16 @@ public final class Suggestions {
         }
     }
 
-    /** @param verbs those that the one who types may use */
+    /** Creates suggestions for {@code verbs}, the commands that the user may run. */
     public Suggestions(List<Verb<?>> verbs, Values values) {
         this.commands = new CommandWords(verbs);
         this.values = values;
     }
 
     /**
-     * Those that begin with {@code start}.
+     * Returns the suggestions that begin with {@code start}.
      *
-     * @param before the words that stand there already
+     * @param before the complete words that precede it
      */
     public List<Suggestion> next(List<String> before, String start) {
         List<String> typed;
@@ -120,9 +120,9 @@ public final class Suggestions {
     private static void options(Verb<?> verb, List<String> rest, List<Suggestion> found) {
         Map<String, String> options = new TreeMap<>();
         for (Usage.Parameter option : verb.usage().options()) {
-            options.put(option.name(), option.type() == Usage.Type.FLAG ? "" : "wants a value after it");
+            options.put(option.name(), option.type() == Usage.Type.FLAG ? "" : "needs a value");
         }
-        options.put("--json", "the answer for programs");
+        options.put("--json", "prints the result as JSON");
         options.keySet().removeAll(rest);
         options.forEach((name, words) -> found.add(Suggestion.of(name, words)));
     }

@@ -2,15 +2,15 @@ package org.trestle.node.console;
 
 import org.trestle.node.shell.ConsoleException;
 
-/** Reads {@code enable} and {@code disable} where older consoles have them as arguments. */
+/** Parses {@code enable} and {@code disable} in commands where the legacy console takes them as arguments. */
 public final class Switch {
     private Switch() {}
 
-    /** Whether the first argument is {@code enable}. */
+    /** Returns true for {@code enable} and false for {@code disable} as the first argument. */
     public static boolean read(Request request) throws ConsoleException {
         String word = request.argument(0);
         if (!word.equals("enable") && !word.equals("disable")) {
-            throw new ConsoleException("\"" + word + "\" is neither enable nor disable; nothing was changed");
+            throw new ConsoleException("expected enable or disable, not \"" + word + "\"; nothing was changed");
         }
         return word.equals("enable");
     }

@@ -11,27 +11,30 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import org.trestle.node.shell.ConsoleException;
 
-/** A time as operators write it. */
+/** Parses durations and points in time in command arguments. */
 public final class TimeWord {
     private TimeWord() {}
 
-    /** Reads {@code 90s}, {@code 10m}, {@code 2h}. */
+    /** Parses a duration such as {@code 90s}, {@code 10m} or {@code 2h}. */
     public static Duration read(String text, Duration most) throws ConsoleException {
         try {
             Duration time = Duration.parse("PT" + text.toUpperCase(Locale.ROOT));
             if (time.isNegative()) {
-                throw new ConsoleException("\"" + text + "\" is less than nothing; write it as 90s, 10m or 2h");
+                throw new ConsoleException("\"" + text + "\" is negative; use a duration such as 90s, 10m or 2h");
             }
             if (time.compareTo(most) <= 0) {
                 return time;
             }
         } catch (DateTimeParseException notATime) {
-            throw new ConsoleException("\"" + text + "\" is no time; write it as 90s, 10m or 2h", notATime);
+            throw new ConsoleException(
+                    "\"" + text + "\" is not a duration; use a form such as 90s, 10m or 2h", notATime);
         }
-        throw new ConsoleException("\"" + text + "\" is too long; at most " + most.toHours() + "h");
+        throw new ConsoleException("\"" + text + "\" is too long; the maximum is " + most.toHours() + "h");
     }
 
-    /** Reads a moment that is past: so long ago ({@code 2h}), a time of day ({@code 03:12}), or one with its date; in UTC. */
+    /**
+     * Parses a past time in UTC: an age ({@code 2h}), a time of day ({@code 03:12}), or a date with an optional time.
+     */
     public static Instant moment(String text, Instant now) throws ConsoleException {
         LocalDateTime today = LocalDateTime.ofInstant(now, ZoneOffset.UTC);
         try {
@@ -51,7 +54,8 @@ public final class TimeWord {
                     Duration.parse("PT" + text.toUpperCase(Locale.ROOT)).abs());
         } catch (DateTimeException | ArithmeticException notATime) {
             throw new ConsoleException(
-                    "\"" + text + "\" is no time; write 2h for two hours ago, 03:12, or 2026-12-20T03:12 (in UTC)",
+                    "\"" + text
+                            + "\" is not a valid time; use 2h for two hours ago, 03:12, or 2026-12-20T03:12 (in UTC)",
                     notATime);
         }
     }

@@ -9,24 +9,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows the words of a command, in the notation of manuals: {@code <address> [<token>] [--force] [--valid MINUTES]},
- * {@code [--wait [TIME]]}, {@code <enable|disable>}, {@code <interface>…}. Arguments, options and their types are read from it, so that help and
- * behaviour cannot differ.
+ * The arguments and options of a command, in manual page notation: {@code <address> [<token>] [--force] [--valid
+ * MINUTES]}, {@code [--wait [TIME]]}, {@code <enable|disable>}, {@code <interface>…}. The parameters and their types
+ * are parsed from this text, so help and behavior cannot differ.
  */
 public record Usage(String text, List<Parameter> arguments, List<Parameter> options) {
-    /** The option of all commands that show secrets only to those who ask for them. */
+    /** The option with which a command shows the secrets that it hides by default. */
     public static final String SHOW_SECRETS = "--show-secrets";
 
     private static final Pattern PART = Pattern.compile(
             "\\[(?<option>--[a-z-]+)( \\[?(?<value>[A-Z]+)]?)?]|(?<optional>\\[)?<(?<name>[^>]+)>(\\|[a-z]+)?]?(?<more>…)?");
 
-    /** What a value is. */
+    /** The type of a parameter's value. */
     public enum Type {
         TEXT,
         NUMBER,
-        /** A time, such as {@code 90s}, {@code 10m} or {@code 2h}. */
+        /** A duration, such as {@code 90s}, {@code 10m} or {@code 2h}. */
         TIME,
-        /** The name of a file whose content is wanted. */
+        /** The name of a file whose content the command reads. */
         FILE,
         SECRET,
         /** An option without a value. */
@@ -49,8 +49,8 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
     /**
      * An argument or an option.
      *
-     * @param name without brackets; that of an option begins with two hyphens
-     * @param words one of which it must be; empty when it may be any
+     * @param name the name without brackets; an option's name begins with two hyphens
+     * @param words the allowed values; empty if any value is allowed
      */
     public record Parameter(String name, Type type, boolean required, boolean repeated, List<String> words) {
         static final Fields<Parameter> TOLD = Fields.<Parameter>of()
@@ -64,8 +64,9 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                         parameter -> parameter.words().isEmpty() ? null : parameter.words());
 
         /**
-         * Its name for programs that send fields: that of the usage without hyphens before it. Between words one chooses a
-         * {@code value}, and in place of the option {@code --password-file} there is the {@code password} itself.
+         * Returns the field name in the HTTP API, which is the parameter's name without leading hyphens. A choice of
+         * fixed words is named {@code value}, and the option {@code --password-file} becomes {@code password}, which
+         * holds the secret itself.
          */
         public String field() {
             if (!words.isEmpty()) {
@@ -74,12 +75,12 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
             return isSecret() ? name.substring(2, name.length() - "-file".length()) : name.replaceFirst("^--", "");
         }
 
-        /** One of several words may be typed in any case. */
+        /** Normalizes the case of a value that matches one of the allowed words. */
         String meant(String typed) {
             return words.stream().filter(typed::equalsIgnoreCase).findFirst().orElse(typed);
         }
 
-        /** Whether it is an option that names the file of a secret. */
+        /** Returns whether this is an option that names a file containing a secret. */
         public boolean isSecret() {
             return type == Type.FILE && name.startsWith("--");
         }
@@ -104,7 +105,7 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
         return new Usage(text, List.copyOf(arguments), List.copyOf(options));
     }
 
-    /** The first argument that is missing where {@code given} are there, or null. */
+    /** Returns the first required argument that is missing if {@code given} arguments are present, or null. */
     @Nullable
     public String missing(int given) {
         if (given >= arguments.size() || !arguments.get(given).required()) {
@@ -117,22 +118,22 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
         return word.startsWith("<attribute>") ? "CN:<name>" : word.replace("…", "");
     }
 
-    /** The most arguments. */
+    /** Returns the maximum number of arguments. */
     public int most() {
         return arguments.stream().anyMatch(Parameter::repeated) ? Integer.MAX_VALUE : arguments.size();
     }
 
-    /** What was typed in this place, as it is meant. */
+    /** Normalizes the argument at this position. */
     String meant(int index, String typed) {
         return index < arguments.size() ? arguments.get(index).meant(typed) : typed;
     }
 
-    /** Whether an option that takes a value may also stand without one. */
+    /** Returns whether the option's value may be omitted. */
     boolean standsAlone(String option) {
         return text.contains("[" + option + " [");
     }
 
-    /** The option of this name, or null. */
+    /** Returns the option with this name, or null. */
     @Nullable
     public Parameter option(String name) {
         return options.stream()
@@ -141,7 +142,7 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                 .orElse(null);
     }
 
-    /** Whether whatever could be typed with {@code other} can be typed with this. */
+    /** Returns whether this usage accepts every command line that {@code other} accepts. */
     public boolean takes(String other) {
         Usage before = of(other);
         return missing(before.least()) == null

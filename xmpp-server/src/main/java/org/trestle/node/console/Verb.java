@@ -8,24 +8,25 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * One command, told once: the console, its help and its JSON know it from here, and so does any other door to the server.
+ * A command that is ready to run; usually a {@link CommandDefinition} bound to its handler. The console, SSH, the HTTP
+ * API and help all use this one description.
  *
- * @param words what is typed, the program's name first: {@code xmpp cluster join}
- * @param usage what follows
+ * @param words the command's name, beginning with the program: {@code xmpp cluster join}
+ * @param usage the arguments and options
  * @param summary one line of help
- * @param right what somebody must be allowed to do who types it, unless {@link #needs} says more
- * @param result what it answers
+ * @param right the permission that the caller needs, unless {@link #needs} requires more
+ * @param result the fields of the result
  */
 public record Verb<R>(String words, Usage usage, String summary, Right right, Fields<R> result, Action<R> action) {
 
-    /** Who may do something. Whoever can open the console's socket may do everything. */
+    /** A permission level. A process that can open the console socket has all permissions. */
     public enum Right {
-        /** To see how the server is, without its secrets. */
+        /** Allows viewing the server's state, except for secrets. */
         LOOK,
-        /** To change it, and to see its secrets; whoever may do that may look, too. */
+        /** Allows making changes and viewing secrets. Includes {@link #LOOK}. */
         CHANGE;
 
-        /** What accounts without XMPP may do. */
+        /** Returns the permission of an operator account with this role. */
         public static Right of(Operator.Role role) {
             return role == Operator.Role.AUDIT ? LOOK : CHANGE;
         }
@@ -35,13 +36,13 @@ public record Verb<R>(String words, Usage usage, String summary, Right right, Fi
         }
     }
 
-    /** What a command does; may block. */
+    /** Executes a command. May block. */
     @FunctionalInterface
     public interface Action<R> {
         R run(Request request) throws ConsoleException, IOException;
     }
 
-    /** For programs, in the answer of {@code help --json}. */
+    /** The description of a command in the output of {@code help --json}. */
     static final Fields<Verb<?>> TOLD = Fields.<Verb<?>>of()
             .with("words", Schema.TEXT, Verb::words)
             .with("summary", Schema.TEXT, Verb::summary)
@@ -56,32 +57,35 @@ public record Verb<R>(String words, Usage usage, String summary, Right right, Fi
                     verb -> verb.usage().options())
             .with("result", new OfResult(), Verb::result);
 
-    /** A command that changes nothing. */
+    /** Creates a read-only command. */
     public static <R> Verb<R> look(String words, String usage, String summary, Fields<R> result, Action<R> action) {
         return new Verb<>(words, Usage.of(usage), summary, Right.LOOK, result, action);
     }
 
-    /** A command that changes something, or shows a secret, and answers more than that it is done. */
+    /** Creates a command that changes something or shows a secret, and returns a structured result. */
     public static <R> Verb<R> change(String words, String usage, String summary, Fields<R> result, Action<R> action) {
         return new Verb<>(words, Usage.of(usage), summary, Right.CHANGE, result, action);
     }
 
-    /** A command that changes something, and says so. */
+    /** Creates a command that changes something and returns only a confirmation. */
     public static Verb<Done> change(String words, String usage, String summary, Action<Done> action) {
         return change(words, usage, summary, Done.TOLD, action);
     }
 
-    /** What somebody must be allowed to do who types it with these options: secrets are for those who may change them. */
+    /**
+     * Returns the permission needed to run the command with these options. Showing secrets requires
+     * {@link Right#CHANGE}.
+     */
     public Right needs(Set<String> options) {
         return options.contains(Usage.SHOW_SECRETS) ? Right.CHANGE : right;
     }
 
-    /** {@link #words}, one by one. */
+    /** Returns {@link #words} as a list. */
     public List<String> path() {
         return List.of(words.split(" "));
     }
 
-    /** What is typed, as help shows it. */
+    /** Returns the name and usage, as help shows them. */
     public String line() {
         return usage.text().isEmpty() ? words : words + " " + usage.text();
     }
@@ -90,7 +94,7 @@ public record Verb<R>(String words, Usage usage, String summary, Right right, Fi
         return new Answer<>(action.run(request), result);
     }
 
-    /** A description of a description. */
+    /** Renders the JSON Schema of a command's result as a value. */
     private static final class OfResult implements Schema<Fields<?>> {
         @Override
         public void write(JsonGenerator json, Fields<?> value) throws IOException {

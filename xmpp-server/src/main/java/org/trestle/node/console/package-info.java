@@ -1,7 +1,7 @@
 /**
- * What a command is, whatever it does and whoever types it: its words, arguments and result, told once ({@link
- * org.trestle.node.console.Verb}), from which help, text and JSON come. Imports the cluster's ports and the operator's
- * terminal; knows no part of the node.
+ * The command framework. A {@link org.trestle.node.console.CommandDefinition} declares a command's name, arguments and
+ * result once, and help, text output and JSON are derived from it. Imports the cluster's API and the operator's
+ * terminal, but no other part of the node.
  */
 @NullMarked
 package org.trestle.node.console;

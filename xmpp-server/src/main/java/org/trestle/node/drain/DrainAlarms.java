@@ -6,7 +6,7 @@ import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.Alarms;
 import org.trestle.xmpp.session.DrainingNodes;
 
-/** Nodes that are being emptied: wanted, but easily forgotten. */
+/** Raises an alarm for each draining node. A drain is intentional, but easily forgotten. */
 public final class DrainAlarms implements Alarms.Source {
     private final Cluster cluster;
     private final DrainingNodes draining;
@@ -20,13 +20,13 @@ public final class DrainAlarms implements Alarms.Source {
     public List<Alarm> now() {
         return cluster.status().peers().stream()
                 .filter(peer -> peer.up() && draining.contains(peer.id()))
-                .map(
-                        peer -> new Alarm(
-                                Alarm.PEER_DRAINING,
-                                peer.name(),
-                                "serviceUnavailable",
-                                "the node " + peer.name() + " is being emptied and takes nobody new",
-                                "stop it when \"trestle node status\" on it says that it is empty; a start ends this, and so does \"trestle node drain off\""))
+                .map(peer -> new Alarm(
+                        Alarm.PEER_DRAINING,
+                        peer.name(),
+                        "serviceUnavailable",
+                        "the node " + peer.name() + " is draining and accepts no new connections",
+                        "stop it when \"trestle node status\" on it reports that it is empty; a restart or "
+                                + "\"trestle node drain off\" ends the drain"))
                 .toList();
     }
 }

@@ -39,20 +39,20 @@ public final class DrainCommands implements Capability {
                 CommandDefinition.look(
                         "node status",
                         "",
-                        "shows who and what is on this node, and whether it is being emptied",
+                        "shows this node's sessions, call bridges and relayed calls, and whether it is draining",
                         NodeReport.FIELDS,
                         (commands, request) -> commands.drain.report()),
                 CommandDefinition.change(
                         "node drain",
                         "[<on|off>] [--wait [TIME]] [--force]",
-                        "empties this node before it is stopped: others lead, and take its people, call bridges and new calls;"
-                                + " --wait: until it is empty",
+                        "drains this node before a shutdown: moves leadership, clients, call bridges and new "
+                                + "calls to other nodes; --wait: waits until it is empty",
                         NodeReport.FIELDS,
                         DrainCommands::drain),
                 CommandDefinition.change(
                         "node undrain",
                         "",
-                        "takes people, call bridges and calls again",
+                        "ends a drain; the node accepts clients, call bridges and calls again",
                         NodeReport.FIELDS,
                         (commands, request) -> commands.undrain()));
     }
@@ -61,14 +61,14 @@ public final class DrainCommands implements Capability {
         String word = request.argumentOrNull(0);
         boolean on = !"off".equalsIgnoreCase(word);
         if (on && word != null && !word.equalsIgnoreCase("on")) {
-            throw new ConsoleException(
-                    "\"" + word + "\" is neither on nor off; nothing was changed. What is emptied is the"
-                            + " node on which this is typed");
+            throw new ConsoleException("expected on or off, not \"" + word
+                    + "\"; nothing was changed. To drain another node, run the command on that node");
         }
         Duration most = request.has(WAIT) ? time(request.option(WAIT)) : Duration.ZERO;
         if (!on) {
             if (request.has(WAIT) || request.has(FORCE)) {
-                throw new ConsoleException(WAIT + " and " + FORCE + " are for emptying a node; nothing was changed");
+                throw new ConsoleException(
+                        WAIT + " and " + FORCE + " apply only when starting a drain; nothing was changed");
             }
             return undrain();
         }
@@ -98,7 +98,7 @@ public final class DrainCommands implements Capability {
                 throw new ConsoleException(
                         Obstacle.BUSY,
                         now.node() + " is not empty after " + most.toSeconds() + " s (" + now.left()
-                                + "). It goes on emptying; \"node status\" shows how far it is");
+                                + "). The drain continues; \"node status\" shows its progress");
             }
             if (!now.left().equals(told) && !request.progress(now.left())) {
                 return now;

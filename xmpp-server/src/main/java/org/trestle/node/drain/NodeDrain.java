@@ -85,7 +85,7 @@ public final class NodeDrain {
     }
 
     private @Nullable Void later(Throwable failed) {
-        log.debug("the cluster is told later whether this node is emptied: {}", failed.getMessage());
+        log.debug("cannot update this node's draining mark in the cluster; will retry: {}", failed.getMessage());
         parts.timers().after(SOON, () -> {
             if (serving != null && parts.cluster().serving()) {
                 tell();
@@ -94,7 +94,7 @@ public final class NodeDrain {
         return null;
     }
 
-    /** @param wait how long the operator is prepared to wait for the drain */
+    /** Starts draining. {@code wait} is how long the operator is prepared to wait for the drain. */
     void begin(boolean force, Duration wait) throws ConsoleException {
         Cluster cluster = parts.cluster();
         ClusterStatus status = cluster.status();
@@ -119,11 +119,11 @@ public final class NodeDrain {
             if (!force) {
                 throw alone;
             }
-            log.warn("the others do not know that this node is emptied: {}", alone.getMessage());
+            log.warn("cannot notify the other nodes that this node is draining: {}", alone.getMessage());
         }
         boolean already = on;
         on = true;
-        log.info("this node is being emptied");
+        log.info("this node is draining");
         handOver();
         parts.turn().turnAway(true);
         Await.end(others.look());
@@ -145,7 +145,8 @@ public final class NodeDrain {
     private @Nullable String obstacle(ClusterStatus status) {
         long voters = status.voters();
         if (voters == 1) {
-            return "this node is alone, so nobody can take its people and calls; \"trestle node drain --force\" empties it all the same";
+            return "this node is alone, so no other node can take over its clients and calls; \"trestle "
+                    + "node drain --force\" drains it anyway";
         }
         List<String> busy = busy(status);
         long left = status.votersUp() - 1 - busy.size();
@@ -154,10 +155,11 @@ public final class NodeDrain {
             return null;
         }
         return (busy.isEmpty()
-                        ? "without this node " + left + " of " + voters + " are up, and " + needed + " are needed"
-                        : String.join(", ", busy) + " is being emptied already, and " + needed + " of " + voters
-                                + " nodes have to stay")
-                + ": wait until all are up (\"xmpp cluster status\"), or type \"trestle node drain --force\"";
+                        ? "without this node only " + left + " of " + voters + " nodes are up, and a quorum needs "
+                                + needed
+                        : String.join(", ", busy) + " is already draining, and " + needed + " of " + voters
+                                + " nodes must stay up")
+                + ": wait until all nodes are up (\"xmpp cluster status\"), or run \"trestle node " + "drain --force\"";
     }
 
     /** Transfers leadership. If that fails, the other nodes hold an election when this node stops. */
@@ -168,7 +170,7 @@ public final class NodeDrain {
             Await.done(
                     until(() -> !cluster.self().equals(cluster.status().leader()), PATIENCE), PATIENCE.multipliedBy(2));
         } catch (ConsoleException alone) {
-            log.warn("this node leads on: {}", alone.getMessage());
+            log.warn("leadership transfer failed; this node remains the leader: {}", alone.getMessage());
         }
     }
 
@@ -200,10 +202,10 @@ public final class NodeDrain {
         parts.turn().turnAway(false);
         Await.done(parts.cluster().standAside(false), PATIENCE);
         Await.everywhere(parts.cluster(), draining.remove(parts.cluster().self()));
-        log.info("this node takes people again");
+        log.info("drain ended; this node accepts clients again");
     }
 
-    /** Completes after a moment. */
+    /** Returns a stage that completes after the interval between progress checks. */
     CompletionStage<Void> pause() {
         return until(() -> false, PAUSE.multipliedBy(5));
     }
@@ -231,12 +233,12 @@ public final class NodeDrain {
 
     private String takes(Role role) {
         if (role == Role.NO_QUORUM || role == Role.JOINING) {
-            return "serves nobody, for it has no quorum; \"xmpp cluster status\" says what to do";
+            return "refuses logins because it has no quorum; \"xmpp cluster status\" shows what to do";
         }
         List<String> taken = new ArrayList<>();
         boolean xmpp = parts.xmpp().serving().running();
         if (xmpp && parts.xmpp().drainedTo() == null) {
-            taken.add("people");
+            taken.add("clients");
         }
         if (xmpp) {
             taken.add("call bridges");
@@ -246,9 +248,9 @@ public final class NodeDrain {
             taken.add("calls");
         }
         return switch (taken.size()) {
-            case 3 -> "takes people, call bridges and calls";
-            case 0 -> "serves nobody; \"xmpp status\" and \"turn status\" say why";
-            default -> "takes " + String.join(" and ", taken) + " alone; \"xmpp status\" and \"turn status\" say why";
+            case 3 -> "accepts clients, call bridges and calls";
+            case 0 -> "accepts no connections; \"xmpp status\" and \"turn status\" show why";
+            default -> "accepts only " + String.join(" and ", taken) + "; \"xmpp status\" and \"turn status\" show why";
         };
     }
 

@@ -51,7 +51,7 @@ record NodeReport(
 
     /** A one-line summary of what the drain is waiting for. */
     String left() {
-        return "sessions of people: " + streams.sessions() + ", connections of call bridges: " + streams.components()
+        return "client sessions: " + streams.sessions() + ", call bridge connections: " + streams.components()
                 + ", relayed calls: " + calls.size()
                 + (streams.replicating() ? "; other nodes are still replicating sessions" : "");
     }
@@ -61,22 +61,20 @@ record NodeReport(
         text.append("Node: ").append(node).append('\n');
         text.append("State: ").append(state()).append('\n');
         text.append("Leader: ").append(leads ? "yes" : "no").append('\n');
-        text.append("Sessions of people: ").append(streams.sessions()).append('\n');
-        text.append("Connections of call bridges: ")
-                .append(streams.components())
-                .append('\n');
+        text.append("Client sessions: ").append(streams.sessions()).append('\n');
+        text.append("Call bridge connections: ").append(streams.components()).append('\n');
         if (streams.moving() != null) {
-            text.append("On its way to another node: ").append(streams.moving()).append('\n');
+            text.append("Moving to another node: ").append(streams.moving()).append('\n');
         }
         if (streams.replicating()) {
             text.append("Other nodes are still replicating sessions\n");
         }
         text.append("Relayed calls: ").append(calls.size());
         if (!calls.isEmpty()) {
-            text.append(", for ")
+            text.append(", open for ")
                     .append(String.join(
                             ", ", calls.stream().limit(SHOWN).map(Ages::words).toList()))
-                    .append(calls.size() > SHOWN ? " and less" : "");
+                    .append(calls.size() > SHOWN ? " and shorter" : "");
         }
         return text.append('\n').toString();
     }
@@ -87,7 +85,7 @@ record NodeReport(
         }
         String since = age == null ? "" : " for " + Ages.words(age);
         return isEmpty()
-                ? "empty: stop it now, or type \"trestle node drain off\""
-                : "being emptied" + since + "; \"trestle node drain off\" takes people again";
+                ? "empty: stop it now, or run \"trestle node drain off\""
+                : "draining" + since + "; \"trestle node drain off\" ends the drain";
     }
 }

@@ -13,7 +13,9 @@ import org.trestle.node.people.Everyone.Answers;
 import org.trestle.xmpp.server.Elsewhere;
 import org.trestle.xmpp.session.DrainingNodes;
 
-/** The other nodes, as far as they take people and call bridges. Any thread. */
+/**
+ * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. Thread-safe.
+ */
 final class Others implements Elsewhere {
     private static final String QUESTION = "takes";
 
@@ -27,9 +29,11 @@ final class Others implements Elsewhere {
     private volatile List<String> components = List.of();
 
     /**
-     * @param componentPort of this node: that of an older one, which does not tell its own, is taken to be the same
-     * @param sharedPort of this node; 0 when it has none
-     * @param takes whether this node takes people
+     * Creates the tracker, and answers the same RPC from other nodes.
+     *
+     * @param componentPort this node's component port, which is also assumed for older nodes that do not report theirs
+     * @param sharedPort this node's shared port; 0 if it has none
+     * @param takes whether this node accepts clients
      */
     Others(Cluster cluster, DrainingNodes draining, int componentPort, int sharedPort, BooleanSupplier takes) {
         this.cluster = cluster;
@@ -44,7 +48,7 @@ final class Others implements Elsewhere {
                         : List.of());
     }
 
-    /** Asks them anew. */
+    /** Queries the other nodes again. */
     CompletionStage<Void> look() {
         return everyone.ask(QUESTION).thenAccept(this::told);
     }
@@ -84,7 +88,7 @@ final class Others implements Elsewhere {
         return told.isEmpty() ? null : Integer.valueOf(told.get(0).get(0));
     }
 
-    /** Who came to the shared port may be behind a firewall that lets nothing else out. */
+    /** Prefers shared ports for a client of the shared port, because its firewall may allow no other port. */
     @Override
     public List<String> forClients(int port) {
         return port != 0 && port == sharedPort ? shared : clients;

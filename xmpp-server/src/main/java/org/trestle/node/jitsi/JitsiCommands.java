@@ -31,17 +31,24 @@ import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
 import org.trestle.xmpp.feature.muc.RoomServices;
 import org.trestle.xmpp.session.Setting;
 
-/** Sets up what Jitsi Meet needs of this server, on all nodes at once. */
+/**
+ * The {@code xmpp jitsi} commands, which create the domains, MUC services and accounts that Jitsi Meet needs, for the
+ * whole cluster.
+ */
 public final class JitsiCommands implements Capability {
-    /** As Jitsi's own images name the domains. */
+    /** Selects the domain names that Jitsi's Docker images use. */
     private static final String DOCKER = "--docker";
 
-    /** People log in with an account, or as guests at a domain beside. */
+    /** Requires users to log in with an account; guests use a separate anonymous domain. */
     private static final String PASSWORDS = "--passwords";
 
     private static final List<String> HELPERS = List.of("focus", "jvb");
 
-    /** @param password null when the account was there already */
+    /**
+     * A service account, for Jicofo or the videobridges.
+     *
+     * @param password null if the account already existed
+     */
     private record Helper(String jid, @Nullable String password) {}
 
     private record Enabled(
@@ -104,18 +111,19 @@ public final class JitsiCommands implements Capability {
                 CommandDefinition.change(
                         "xmpp jitsi enable",
                         "<domain> [--docker] [--passwords]",
-                        "sets up Jitsi Meet for a domain; --docker: with the names of Jitsi's images; --passwords: with accounts, and guests",
+                        "sets up Jitsi Meet for a domain; --docker: uses the domain names of Jitsi's Docker "
+                                + "images; --passwords: requires accounts, and adds a guest domain",
                         ENABLED,
                         JitsiCommands::enable),
                 CommandDefinition.change(
                         "xmpp jitsi disable",
                         "<domain>",
-                        "takes that back; the domains and their accounts stay",
+                        "removes the Jitsi Meet setup; keeps the domains and their accounts",
                         JitsiCommands::disable),
                 CommandDefinition.look(
                         "xmpp jitsi status",
                         "",
-                        "says which focus and bridges are there, on which node, and what is missing",
+                        "shows the connected focus (Jicofo) and videobridges, their nodes, and what is missing",
                         JitsiReport.ALL,
                         JitsiCommands::status));
     }
@@ -127,14 +135,15 @@ public final class JitsiCommands implements Capability {
         if (before != null && !before.equals(setup)) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "Jitsi Meet is set up for " + domain + " with its rooms at " + before.rooms()
-                            + "; \"xmpp jitsi disable " + domain + "\" first, if they are to be at " + setup.rooms());
+                    "Jitsi Meet is already set up for " + domain + " with its rooms at " + before.rooms()
+                            + "; run \"xmpp jitsi disable " + domain + "\" first to move them to " + setup.rooms());
         }
         for (String each : List.of(domain, setup.helpers(), setup.alias(), setup.rooms(), setup.breweries())) {
             DomainCommands.notOfACallBridge(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
-        // Typed again without the option, it must not let everybody in where the focus trusts all.
+        // Repeating the command without the option must not open the main domain to anonymous users, because the focus
+        // trusts every user of that domain.
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(setup.guests()));
         List<String> logins = new ArrayList<>(List.of(domain, setup.helpers()));
         if (passwords) {
@@ -157,7 +166,7 @@ public final class JitsiCommands implements Capability {
         return new Enabled(setup, helpers, passwords ? setup.guests() : null);
     }
 
-    /** Where it has rooms, and where the server would have some that nobody needs. */
+    /** Returns the MUC domains that the setup uses, and the default MUC domains that it does not need. */
     private static Set<String> roomsOf(Setup setup) {
         return new TreeSet<>(List.of(
                 "conference." + setup.domain(), "conference." + setup.helpers(), setup.rooms(), setup.breweries()));
@@ -176,7 +185,7 @@ public final class JitsiCommands implements Capability {
         Setup setup = enabled.setup();
         StringBuilder text = new StringBuilder("SUCCESS: Jitsi Meet is set up for " + setup.domain() + "\n");
         if (enabled.guests() != null) {
-            text.append("People log in there with an account, guests at ")
+            text.append("Users log in there with an account; guests use ")
                     .append(enabled.guests())
                     .append(".\n");
         }
@@ -187,13 +196,14 @@ public final class JitsiCommands implements Capability {
                     .append(each.password() == null ? " keeps its password" : " has the password " + each.password())
                     .append('\n');
         }
-        return text.append(secrets ? "Passwords are shown this once.\n" : "")
-                .append("Meetings are at ")
+        return text.append(secrets ? "The passwords are shown only once.\n" : "")
+                .append("Meeting rooms are at ")
                 .append(setup.rooms())
-                .append(", bridges report to ")
+                .append(", videobridges join ")
                 .append(setup.brewery())
-                .append(".\nWhat goes into the configuration of web, focus and bridges: docs/jitsi.md;")
-                .append(" what is missing: \"xmpp jitsi status\"\n")
+                .append(".\nSee docs/jitsi.md for the configuration of the web client, Jicofo and the "
+                        + "videobridges;")
+                .append(" check the result with \"xmpp jitsi status\"\n")
                 .toString();
     }
 
@@ -213,9 +223,9 @@ public final class JitsiCommands implements Capability {
         roomsOf(setup).forEach(each -> RoomServices.put(change, each, null));
         Await.everywhere(cluster, cluster.tables().commit(change.build()));
         return Done.of(
-                "Jitsi Meet is not set up for " + domain + " any more, and nobody logs in there without an account",
-                domain + " and " + setup.helpers() + " are still served, with their accounts; \"xmpp multi_domain del\""
-                        + " ends that");
+                "Jitsi Meet is no longer set up for " + domain + ", and anonymous login is disabled there",
+                domain + " and " + setup.helpers()
+                        + " are still served, with their accounts; \"xmpp multi_domain del\" removes them");
     }
 
     private List<JitsiReport> status(Request request) {

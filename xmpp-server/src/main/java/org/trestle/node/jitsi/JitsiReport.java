@@ -21,20 +21,20 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * How one installation is.
+ * The status of one Jitsi Meet installation.
  *
- * @param tokens that people need; null when they need none
- * @param focus the nodes to which Jicofo is connected: one, as a rule
- * @param missing what does not work yet, and what to do
+ * @param tokens the token requirements; null if no token is needed
+ * @param focus the nodes to which Jicofo is connected; normally one
+ * @param missing the remaining problems and their remedies
  */
 record JitsiReport(
         Setup setup, @Nullable TokenTerms tokens, List<String> focus, List<Bridge> bridges, List<String> missing) {
     private static final String COLIBRI = "http://jitsi.org/protocol/colibri";
 
     /**
-     * A bridge, as it reports itself.
+     * A videobridge, as described by its presence.
      *
-     * @param state in a word: what Jicofo does with it follows from that
+     * @param state one word that determines how Jicofo uses the bridge
      */
     record Bridge(
             String name,
@@ -88,7 +88,7 @@ record JitsiReport(
     static final Fields<List<JitsiReport>> ALL = Fields.<List<JitsiReport>>of()
             .with("installations", Schema.list(ONE), all -> all)
             .said(all -> all.isEmpty()
-                    ? "Jitsi Meet is not set up; \"xmpp jitsi enable <domain>\" does it\n"
+                    ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
                     : all.stream().map(JitsiReport::words).collect(Collectors.joining("\n")));
 
     static JitsiReport of(Setup setup, Cluster cluster, Accounts accounts, SharedSettings settings, boolean relays) {
@@ -103,27 +103,28 @@ record JitsiReport(
         List<String> missing = new ArrayList<>();
         for (String each : List.of(setup.domain(), setup.helpers())) {
             if (!settings.domainNames().contains(each)) {
-                missing.add("the domain " + each + " is not served: type " + again(setup));
+                missing.add("the domain " + each + " is not served: run " + again(setup));
             }
         }
         for (String each : List.of("focus@" + setup.helpers(), "jvb@" + setup.helpers())) {
             if (!accounts.exists(each)) {
-                missing.add("there is no account " + each + ": type " + again(setup));
+                missing.add("there is no account " + each + ": run " + again(setup));
             }
         }
         if (focus.isEmpty()) {
             missing.add("no focus is connected: start Jicofo, which logs in as " + setup.focus());
         } else if (brewery.stream().noneMatch(each -> setup.isFocus(each.jid()))) {
-            missing.add("the focus looks for no bridges: its configuration has to name " + setup.brewery());
+            missing.add("the focus has not joined the brewery room: configure Jicofo to use " + setup.brewery());
         }
         if (bridges.isEmpty()) {
-            missing.add("no bridge has reported itself: its configuration has to name " + setup.brewery());
+            missing.add(
+                    "no videobridge has joined the brewery room: configure the videobridges to use " + setup.brewery());
         } else if (bridges.stream().noneMatch(each -> each.state().equals("ready"))) {
-            missing.add("no bridge takes meetings: each is draining, ending or unhealthy");
+            missing.add("no videobridge accepts meetings: all are draining, shutting down or unhealthy");
         }
         if (!relays) {
-            missing.add(
-                    "people are offered no TURN relay, without which some do not get through: type \"turn enable\"");
+            missing.add("no TURN relay is offered, so users behind restrictive firewalls get no media: run "
+                    + "\"turn enable\"");
         }
         return new JitsiReport(setup, TokenTerms.of(cluster.tables(), setup.domain()), focus, bridges, missing);
     }
@@ -137,7 +138,7 @@ record JitsiReport(
         Binding binding = who instanceof FullJid full
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        return binding == null ? "a node that has gone" : node(cluster, binding.node());
+        return binding == null ? "an unknown node" : node(cluster, binding.node());
     }
 
     private static String node(Cluster cluster, NodeId id) {
@@ -151,11 +152,11 @@ record JitsiReport(
     private String words() {
         StringBuilder text = new StringBuilder(setup.domain() + ", with meetings at " + setup.rooms() + "\n");
         if (tokens != null) {
-            text.append("people need a token of ")
+            text.append("users need a token issued by ")
                     .append(tokens.issuer())
                     .append(", signed with ")
                     .append(TokenCommands.proof(tokens))
-                    .append(tokens.guests() ? ", or are guests\n" : "\n");
+                    .append(tokens.guests() ? ", or join as guests\n" : "\n");
         }
         focus.forEach(node -> text.append("focus: on ").append(node).append('\n'));
         bridges.forEach(bridge -> text.append(bridge.words()).append('\n'));

@@ -21,7 +21,10 @@ import org.trestle.xmpp.feature.jitsi.token.PublicKeys;
 import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
 import org.trestle.xmpp.feature.jitsi.token.TokenTerms.Proof;
 
-/** {@code xmpp jitsi tokens …}: people log in with a token (JWT) that another program has made for them. */
+/**
+ * The {@code xmpp jitsi tokens} commands, which make users log in with a token (JWT) that another application has
+ * issued.
+ */
 final class TokenCommands {
     private static final String GUESTS = "--guests";
     private static final String TENANTS = "--tenants";
@@ -41,12 +44,13 @@ final class TokenCommands {
                 CommandDefinition.change(
                         "xmpp jitsi tokens enable",
                         "<domain> <issuer> [<key-file>] [--guests] [--tenants]",
-                        "wants a token (JWT) of who logs in; key: public, a secret, or the address of a key server",
+                        "requires a token (JWT) to log in; key-file: a public key, a shared secret, or the "
+                                + "URL of a key server",
                         TokenCommands::enable),
                 CommandDefinition.change(
                         "xmpp jitsi tokens disable",
                         "<domain>",
-                        "takes that back: everybody logs in without a token",
+                        "allows logins without a token again",
                         TokenCommands::disable));
     }
 
@@ -55,16 +59,16 @@ final class TokenCommands {
         if (Setups.of(cluster.tables(), domain) == null) {
             throw new ConsoleException(
                     Obstacle.MISSING,
-                    "Jitsi Meet is not set up for " + domain + "; type \"xmpp jitsi enable " + domain + "\" first");
+                    "Jitsi Meet is not set up for " + domain + "; run \"xmpp jitsi enable " + domain + "\" first");
         }
         TokenTerms terms = terms(request);
         Await.everywhere(
                 cluster,
                 cluster.tables()
                         .commit(TokenTerms.put(Change.of(), domain, terms).build()));
-        return Done.of("who logs in to " + domain + " needs a token of " + terms.issuer() + ", signed with "
-                + proof(terms) + (terms.guests() ? "; who has none comes in as a guest" : "")
-                + (terms.tenants() ? "; it is for the meetings of the tenant in its claim \"sub\"" : ""));
+        return Done.of("users of " + domain + " need a token issued by " + terms.issuer() + ", signed with "
+                + proof(terms) + (terms.guests() ? "; users without a token join as guests" : "")
+                + (terms.tenants() ? "; a token is valid for the meetings of the tenant in its \"sub\" claim" : ""));
     }
 
     static String proof(TokenTerms terms) {
@@ -75,7 +79,10 @@ final class TokenCommands {
         };
     }
 
-    /** What proves a token, told apart by how it looks: an address, a key, or else a secret. */
+    /**
+     * Builds the token requirements. The kind of key is detected from its form: a URL, a PEM key, or otherwise a shared
+     * secret.
+     */
     private static TokenTerms terms(Request request) throws ConsoleException, IOException {
         String issuer = request.argument(1);
         boolean guests = request.has(GUESTS);
@@ -105,7 +112,7 @@ final class TokenCommands {
         try {
             secret = request.terminal().secret("Enter token secret: ");
         } catch (ConsoleException refused) {
-            throw new ConsoleException(refused.getMessage() + " (name a file that has the token secret)", refused);
+            throw new ConsoleException(refused.getMessage() + " (give a file that contains the token secret)", refused);
         }
         if (secret.isEmpty()) {
             throw new ConsoleException("the token secret is empty; nothing was changed");
@@ -116,16 +123,19 @@ final class TokenCommands {
     private static String key(String pem, String file) throws ConsoleException {
         if (pem.contains("PRIVATE KEY")) {
             throw new ConsoleException(
-                    file + " has a private key, which only who makes tokens may know; give the public"
-                            + " one (openssl pkey -in " + file + " -pubout). Nothing was changed");
+                    file + " contains a private key, which only the token issuer should have; give the public "
+                            + "key (openssl pkey -in " + file + " -pubout). Nothing was changed");
         }
         if (PublicKeys.read(pem) == null) {
-            throw new ConsoleException(file + " has no public key or certificate in it that can be read (PEM)");
+            throw new ConsoleException(file + " contains no readable public key or certificate (PEM)");
         }
         return pem;
     }
 
-    /** Keys that somebody on the way could change would let him in. */
+    /**
+     * Validates a key server URL. Plain HTTP is allowed only on loopback, because an attacker who can alter keys in
+     * transit could log in.
+     */
     private static String address(String text) throws ConsoleException {
         URI address = parsed(text);
         boolean safe = address != null
@@ -134,7 +144,7 @@ final class TokenCommands {
                         || ("http".equals(address.getScheme())
                                 && List.of("localhost", "127.0.0.1", "[::1]").contains(address.getHost())));
         if (!safe) {
-            throw new ConsoleException("\"" + text + "\" is no address such as https://keys.example.com/server");
+            throw new ConsoleException("\"" + text + "\" is not an HTTPS URL such as https://keys.example.com/server");
         }
         return text;
     }
@@ -150,12 +160,12 @@ final class TokenCommands {
     private Done disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (TokenTerms.of(cluster.tables(), domain) == null) {
-            return Done.of(domain + " takes no tokens; nothing was changed");
+            return Done.of(domain + " does not require tokens; nothing was changed");
         }
         Await.everywhere(
                 cluster,
                 cluster.tables()
                         .commit(TokenTerms.put(Change.of(), domain, null).build()));
-        return Done.of("who logs in to " + domain + " needs no token any more");
+        return Done.of("users of " + domain + " no longer need a token");
     }
 }

@@ -1,4 +1,4 @@
-/** {@code xmpp jitsi …}: sets up Jitsi Meet on this server, and says what is missing. */
+/** The {@code xmpp jitsi} commands, which set up Jitsi Meet on this server and report what is missing. */
 @NullMarked
 package org.trestle.node.jitsi;
 

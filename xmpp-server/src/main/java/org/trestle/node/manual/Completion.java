@@ -10,11 +10,11 @@ import org.trestle.node.console.Usage;
 import org.trestle.node.console.Verb;
 
 /**
- * A file that bash and zsh read to complete the programs' command lines: a table of what may follow which words, and a function
- * that looks there. It asks no node, so that Tab answers at once.
+ * Generates the completion script for bash and zsh: a table of the words that may follow each command prefix, and a
+ * function that looks them up. The script does not contact a node, so completion is immediate.
  */
 public final class Completion {
-    /** What {@code trestle} does without a node's console. */
+    /** The subcommands that {@code trestle} handles without a node's console. */
     private static final List<String> OWN = List.of("completion", "doctor", "help", "manual", "prepare", "run");
 
     private static final String FILE = "@file";

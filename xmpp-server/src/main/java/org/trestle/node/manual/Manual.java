@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleClient;
 
-/** The manual pages: trestle(1), xmpp(1) and trestle.conf(5). */
+/** Generates the manual pages trestle(1), xmpp(1) and trestle.conf(5). */
 public final class Manual {
     public static final List<String> PAGES = List.of("trestle", "trestle.conf", "xmpp");
 
@@ -18,12 +18,12 @@ public final class Manual {
         this.verbs = List.copyOf(verbs);
     }
 
-    /** The number of the section that a page belongs to. */
+    /** Returns the manual section of a page. */
     public static int section(String name) {
         return name.endsWith(".conf") ? 5 : 1;
     }
 
-    /** One of {@link #PAGES}, for man(1). */
+    /** Returns the source of one of {@link #PAGES} for man(1). */
     public String page(String name) {
         return switch (name) {
             case "trestle" -> trestle();
@@ -34,7 +34,7 @@ public final class Manual {
     }
 
     private String trestle() {
-        Roff page = new Roff("trestle", 1, "an XMPP server for conferencing that stays up").section("Synopsis");
+        Roff page = new Roff("trestle", 1, "a highly available XMPP server for conferencing").section("Synopsis");
         for (String line : ConsoleClient.usage().lines().toList()) {
             Matcher columns = COLUMNS.matcher(line);
             if (columns.matches()) {
@@ -42,10 +42,11 @@ public final class Manual {
             }
         }
         page.section("Description")
-                .text(
-                        "One program runs a node and speaks to one that runs. Three or five nodes form one server. Commands about users, "
-                                + "call bridges and the cluster are in xmpp(1); those below are typed behind the program's name, as "
-                                + "in \"trestle turn status\". The same commands are known over SSH, at port 2222, to accounts that \"trestle user add\" made.");
+                .text("This program runs a node, and sends commands to a running node. Three or five nodes "
+                        + "form a cluster that acts as one server. The commands for users, call bridges and "
+                        + "the cluster are described in xmpp(1). The commands below follow the program's name, "
+                        + "as in \"trestle turn status\". The same commands are available over SSH on port "
+                        + "2222, to accounts created with \"trestle user add\".");
         commands(
                 page,
                 verbs.stream()
@@ -57,7 +58,7 @@ public final class Manual {
     }
 
     private String xmpp() {
-        Roff page = new Roff("xmpp", 1, "users, call bridges, domains and the cluster of a Trestle server")
+        Roff page = new Roff("xmpp", 1, "manage the users, call bridges, domains and cluster of a Trestle server")
                 .section("Synopsis")
                 .text("xmpp [--node DIR] COMMAND");
         commands(page, List.of("xmpp"));
@@ -78,16 +79,17 @@ public final class Manual {
 
     private static String end(Roff page, String also) {
         return page.section("Options")
-                .entry(List.of("--node DIR"), "the data directory of the node that is meant")
-                .entry(List.of("--json"), "the answer as one JSON object, for programs")
-                .entry(List.of("--help"), "what a command takes")
-                .entry(List.of("--version"), "the versions of Trestle and of Java")
+                .entry(List.of("--node DIR"), "the data directory of the node to contact")
+                .entry(List.of("--json"), "prints the result as one JSON object")
+                .entry(List.of("--help"), "shows the arguments and options of a command")
+                .entry(List.of("--version"), "shows the versions of Trestle and Java")
                 .section("Exit status")
-                .text("0: done. 1: not done, and the answer says why. 2: with --check, when nobody is served here.")
+                .text("0: success. 1: failure; the output gives the reason. 2: with --check, this node is "
+                        + "not serving clients.")
                 .section("Environment")
                 .entry(
                         List.of("TRESTLE_NODE"),
-                        "the data directory, when --node names none; else it is /var/lib/trestle")
+                        "the data directory if --node is not given; the default is /var/lib/trestle")
                 .section("See also")
                 .text(also)
                 .page();
@@ -96,10 +98,10 @@ public final class Manual {
     private static String configuration() {
         Roff page = new Roff("trestle.conf", 5, "the configuration of one node of a Trestle server")
                 .section("Description")
-                .text(
-                        "/etc/trestle/trestle.conf, or the file that \"trestle run --config FILE\" names, holds the options that differ from "
-                                + "those below, in HOCON: listen.client = 5222, or listen { client = 5222 }, all within trestle { }. What the whole cluster "
-                                + "shares is set with xmpp(1), and is in no file.")
+                .text("/etc/trestle/trestle.conf, or the file given with \"trestle run --config FILE\", "
+                        + "overrides the defaults listed below. The format is HOCON: write listen.client = "
+                        + "5222 or listen { client = 5222 }, inside trestle { }. Cluster-wide settings are not "
+                        + "in this file; change them with xmpp(1).")
                 .section("Options");
         for (OptionReference.Item item : OptionReference.read()) {
             if (item instanceof OptionReference.Group group) {

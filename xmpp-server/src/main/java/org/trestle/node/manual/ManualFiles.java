@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.trestle.node.console.Verb;
 
-/** The manual pages, and what shells complete, as files where a system looks for them below {@code /usr/share}. */
+/**
+ * Writes the manual pages and completion scripts to their standard locations under a directory such as
+ * {@code /usr/share}.
+ */
 public record ManualFiles(List<Verb<?>> verbs) {
     private static final List<String> PROGRAMS = List.of("trestle", "xmpp");
 

@@ -3,7 +3,7 @@ package org.trestle.node.manual;
 import java.util.List;
 import java.util.Locale;
 
-/** Writes a manual page in the language of man(7). What is text stays text. */
+/** Writes a manual page in man(7) format. All text is escaped, so it is never interpreted as markup. */
 final class Roff {
     private final StringBuilder page = new StringBuilder();
 
@@ -31,7 +31,7 @@ final class Roff {
         return line(escaped(text));
     }
 
-    /** What is typed or written, and what it means. */
+    /** Adds a tagged paragraph: one or more terms and their description. */
     Roff entry(List<String> typed, String meaning) {
         String next = ".TP";
         for (String each : typed) {

@@ -3,10 +3,10 @@ package org.trestle.node.people;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a login was refused, and of what kind it was.
+ * The cause and kind of a refused login.
  *
- * @param word such as {@code wrong-password}
- * @param component whether it came to the port of components; null from a node of a version that does not tell
+ * @param word the cause, such as {@code wrong-password}
+ * @param component whether the login was on the component port; null if an older node did not report this
  */
 public record Cause(String word, @Nullable Boolean component) {
 

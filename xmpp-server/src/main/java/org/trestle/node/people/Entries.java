@@ -14,10 +14,10 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.server.Online;
 
-/** What the replicated directory has of a node. */
+/** Lists a node's connections from the replicated session directory, for use when the node does not respond. */
 public record Entries(Directory directory, Accounts accounts, CallBridges callBridges, SharedSettings settings) {
 
-    /** Those on this node whose Jid has {@code part} in it. */
+    /** Returns the connections on {@code node} whose JID contains {@code part}. */
     Heard<Person> of(Peer node, String part) {
         List<Person> found = new ArrayList<>();
         for (Account account : accounts.list()) {

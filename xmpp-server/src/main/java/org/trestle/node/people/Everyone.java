@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 
-/** Asks each member of the cluster the same, this node among them. Any thread. */
+/** Sends the same RPC to every member of the cluster, including this node, and collects the replies. Thread-safe. */
 public final class Everyone {
     private final Cluster cluster;
     private final LongSupplier nanos;
@@ -24,10 +24,10 @@ public final class Everyone {
     private final Map<String, Function<String, CompletionStage<List<List<String>>>>> here = new ConcurrentHashMap<>();
 
     /**
-     * What was answered.
+     * The collected replies.
      *
-     * @param rows by the {@linkplain #name names} of the nodes, in the order of the members
-     * @param silent the names of those that did not answer, or are of a version that does not know the question
+     * @param rows the replies by {@linkplain #name node name}, in member order
+     * @param silent the names of the nodes that did not respond, or whose version does not support the RPC
      */
     public record Answers(Map<String, List<List<String>>> rows, List<String> silent) {}
 
@@ -36,10 +36,10 @@ public final class Everyone {
     }
 
     /**
-     * Tells how long answers take, too.
+     * Creates an instance that also reports response times.
      *
-     * @param nanos a clock
-     * @param answered is given the name of a node that has answered, and how long that took; must not block
+     * @param nanos a monotonic clock
+     * @param answered receives the name and response time of each node that responds; must not block
      */
     public Everyone(Cluster cluster, LongSupplier nanos, BiConsumer<String, Duration> answered) {
         this.cluster = cluster;
@@ -47,12 +47,12 @@ public final class Everyone {
         this.answered = answered;
     }
 
-    /** @param rows must not block */
+    /** Registers the local handler of an RPC without a parameter. {@code rows} must not block. */
     public void answer(String subject, Supplier<List<List<String>>> rows) {
         answer(subject, question -> CompletableFuture.completedFuture(rows.get()));
     }
 
-    /** @param how must not block */
+    /** Registers the local handler of an RPC. {@code how} must not block. */
     public void answer(String subject, Function<String, CompletionStage<List<List<String>>>> how) {
         here.put(subject, how);
         cluster.questions()
@@ -62,7 +62,10 @@ public final class Everyone {
                                 .thenApply(TextRows::encode));
     }
 
-    /** With its id where another machine has the same name, as copies of one image do: no answer takes the place of another. */
+    /**
+     * Returns a member's name. If another host has the same name, as clones of one image do, the node ID is appended so
+     * that one reply does not overwrite the other.
+     */
     public static String name(Peer member, List<Peer> members) {
         boolean shared = members.stream()
                 .anyMatch(other ->

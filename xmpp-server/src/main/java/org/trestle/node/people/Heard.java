@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the nodes have answered.
+ * The merged results from all nodes.
  *
- * @param total how many there are; {@code found} may be fewer
- * @param silent the names of the nodes that did not answer
+ * @param total the number of matches; {@code found} may contain fewer
+ * @param silent the names of the nodes that did not respond
  */
 public record Heard<T>(long total, List<T> found, List<String> silent) {
 

@@ -15,11 +15,11 @@ import org.trestle.turn.journal.RefusalLine;
 import org.trestle.xmpp.stream.LoginWatch;
 
 /**
- * Logs who logged in and who was refused. What is refused is written down away from the event loops: how long that takes depends
- * on what was refused before, and a stranger who measures his answers could learn from it which names exist.
+ * Logs successful and refused logins. Refusals are recorded off the event loops: the time this takes depends on earlier
+ * refusals, so an unauthenticated client that measures response times could otherwise learn which accounts exist.
  */
 public final class LoginJournal implements LoginWatch {
-    /** Lines of successful logins in one second: after a restart everybody comes at once. */
+    /** The rate limit for log lines about successful logins. After a restart, all clients log in at once. */
     static final int LOGINS_A_SECOND = 10;
 
     private static final Logger REFUSED = LoggerFactory.getLogger("org.trestle.xmpp.refused");
@@ -32,7 +32,9 @@ public final class LoginJournal implements LoginWatch {
     private final LineRate rate = new LineRate(LOGINS_A_SECOND);
 
     /**
-     * @param executor runs one task at a time, and refuses those that it has no room for
+     * Creates the journal.
+     *
+     * @param executor runs one task at a time, and rejects tasks when its queue is full
      * @param clock the wall clock in milliseconds since 1970
      */
     public LoginJournal(Executor executor, LongSupplier clock) {
@@ -91,7 +93,7 @@ public final class LoginJournal implements LoginWatch {
                 others == 0 ? "" : " (" + others + " other logins were not logged)");
     }
 
-    /** What was refused on this node, the latest first. */
+    /** Returns the logins that this node refused, the latest first. */
     public List<RefusalLine<Cause>> refusals() {
         return refusals.refusals();
     }

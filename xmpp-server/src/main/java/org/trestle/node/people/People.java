@@ -18,11 +18,11 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.xmpp.server.Online;
 
 /**
- * Who is connected to the cluster and who was refused: asks every node for what it alone knows. Of a node that does not answer the
- * replicated directory tells who is there. Any thread.
+ * Queries every node for its connections and refused logins. If a node does not respond, its connections are read from
+ * the replicated session directory. Thread-safe.
  */
 public final class People {
-    /** The most entries that are shown. */
+    /** The maximum number of entries in a result. */
     public static final int MOST = 1000;
 
     private static final String SESSIONS = "sessions";
@@ -37,9 +37,11 @@ public final class People {
     private final Executor executor;
 
     /**
-     * @param entries of the directory
-     * @param here who is connected to this node
-     * @param executor for answers to other nodes
+     * Creates the query service and registers its RPC handlers.
+     *
+     * @param entries the fallback for nodes that do not respond
+     * @param here supplies this node's connections
+     * @param executor builds the replies to other nodes
      */
     public People(
             Cluster cluster, Entries entries, Supplier<Stream<Online>> here, LoginJournal journal, Executor executor) {
@@ -60,7 +62,7 @@ public final class People {
         }
     }
 
-    /** The first row has the number of all that match. */
+    /** Builds the reply to the sessions RPC. The first row holds the total number of matches. */
     private byte[] sessions(byte[] question) {
         String part = new String(question, StandardCharsets.UTF_8);
         List<Online> found = here.get()
@@ -82,9 +84,9 @@ public final class People {
     }
 
     /**
-     * Who is connected: users by their addresses, then call bridges.
+     * Returns the connections: users sorted by JID, then call bridges.
      *
-     * @param part of a Jid, an address, or the whole name of a node; empty for all
+     * @param part a substring of a JID or address, or the full name of a node; empty to match all
      */
     public CompletionStage<Heard<Person>> connected(String part) {
         return ask(
@@ -104,7 +106,7 @@ public final class People {
                         heard.silent()));
     }
 
-    /** Who was refused, the latest first. */
+    /** Returns the refused logins, the latest first. */
     public CompletionStage<Heard<RefusedLogins>> refused() {
         return ask(
                         REFUSALS,
@@ -127,7 +129,11 @@ public final class People {
                         heard.silent()));
     }
 
-    /** @param otherwise what is known of a node that does not answer */
+    /**
+     * Queries all nodes and merges their replies.
+     *
+     * @param otherwise supplies the result for a node that does not respond
+     */
     private <T> CompletionStage<Heard<T>> ask(
             String subject,
             Function<Peer, String> question,

@@ -9,9 +9,12 @@ import org.trestle.node.console.Request;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp sessions} and {@code xmpp refusals}: who is connected to the cluster, and who could not log in. */
+/**
+ * The commands {@code xmpp sessions} and {@code xmpp refusals}, which list the cluster's connections and refused
+ * logins.
+ */
 public final class PeopleCommands implements Capability {
-    /** Longer than a node is waited for. */
+    /** This is longer than the timeout of the RPC to each node. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final People people;
@@ -35,13 +38,14 @@ public final class PeopleCommands implements Capability {
                 CommandDefinition.look(
                         "xmpp sessions",
                         "[<part>]",
-                        "lists who is connected, on all nodes; part: of a Jid or an address, or a node's name",
+                        "lists the connections on all nodes; part: filters by a substring of the JID or "
+                                + "address, or by node name",
                         PeopleReport.SESSIONS,
                         PeopleCommands::sessions),
                 CommandDefinition.look(
                         "xmpp refusals",
                         "",
-                        "shows who could not log in, on all nodes, and the true cause",
+                        "shows the refused logins on all nodes, and the actual cause",
                         PeopleReport.REFUSALS,
                         PeopleCommands::refusals));
     }
@@ -49,17 +53,17 @@ public final class PeopleCommands implements Capability {
     private PeopleReport.Sessions sessions(Request request) throws ConsoleException {
         String part = request.arguments().isEmpty() ? "" : request.argument(0);
         Heard<Person> heard = Await.done(people.connected(part), PATIENCE);
-        silent(request, heard, "what the directory has of its users is shown");
+        silent(request, heard, "its sessions are taken from the replicated session directory");
         return new PeopleReport.Sessions(part, heard);
     }
 
     private Heard<RefusedLogins> refusals(Request request) throws ConsoleException {
         Heard<RefusedLogins> heard = Await.done(people.refused(), PATIENCE);
-        silent(request, heard, "whom it refused is not shown");
+        silent(request, heard, "its refused logins are not shown");
         return heard;
     }
 
     private static void silent(Request request, Heard<?> heard, String then) {
-        heard.silent().forEach(name -> request.progress(name + " does not answer: " + then));
+        heard.silent().forEach(name -> request.progress(name + " does not respond: " + then));
     }
 }

@@ -5,7 +5,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.people.Person.Details;
 import org.trestle.turn.journal.Printable;
 
-/** How {@code xmpp sessions} and {@code xmpp refusals} are told. */
+/** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
 final class PeopleReport {
     private static final Fields<Person> PERSON = Fields.<Person>of()
             .with("jid", Schema.TEXT, Person::jid)
@@ -38,9 +38,9 @@ final class PeopleReport {
                     "component", Schema.FLAG, refused -> refused.line().cause().component());
 
     /**
-     * Who was found.
+     * The result of {@code xmpp sessions}.
      *
-     * @param part what was looked for; empty for everybody
+     * @param part the filter; empty to match all
      */
     record Sessions(String part, Heard<Person> heard) {}
 
@@ -65,8 +65,8 @@ final class PeopleReport {
         Heard<Person> heard = sessions.heard();
         if (heard.total() == 0) {
             String part = sessions.part();
-            return "nobody is connected"
-                    + (part.isEmpty() ? "" : " whose Jid, address or node is like \"" + Printable.of(part) + "\"")
+            return "no sessions"
+                    + (part.isEmpty() ? "" : " whose JID, address or node matches \"" + Printable.of(part) + "\"")
                     + "\n";
         }
         StringBuilder text = new StringBuilder();
@@ -84,7 +84,7 @@ final class PeopleReport {
         }
         long more = heard.total() - heard.found().size();
         if (more > 0) {
-            text.append("… and ").append(more).append(" more; type a part of a Jid or address to see others\n");
+            text.append("… and ").append(more).append(" more; give a part of a JID or address to narrow the list\n");
         }
         return text.toString();
     }
@@ -93,7 +93,7 @@ final class PeopleReport {
         if (person.isBridge()) {
             return "  call bridge, " + person.role().replace('-', ' ');
         }
-        return person.role().equals("away") ? "  connection lost, may come back" : "";
+        return person.role().equals("away") ? "  connection lost, can be resumed" : "";
     }
 
     private static String words(Heard<RefusedLogins> heard) {
@@ -106,6 +106,6 @@ final class PeopleReport {
             text.append(line.times()).append("  ");
             text.append(line.cause().word()).append(": ").append(line.detail()).append('\n');
         }
-        return heard.found().isEmpty() ? "nobody was refused since the nodes started\n" : text.toString();
+        return heard.found().isEmpty() ? "no logins were refused since the nodes started\n" : text.toString();
     }
 }

@@ -7,20 +7,20 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.server.Online;
 
 /**
- * Somebody who is connected to the cluster.
+ * A client session or call bridge connection in the cluster.
  *
- * @param jid the full Jid of a session, or a call bridge's domain
- * @param node the name of the node that has the connection
+ * @param jid the full JID of a session, or a call bridge's domain
+ * @param node the name of the node that holds the connection
  * @param role {@code session}, {@code away}, {@code active} or {@code stand-by}, see {@link Online.Role}
- * @param details null when that node did not answer
+ * @param details null if that node did not respond
  */
 public record Person(
         String jid, String node, String role, @Nullable Details details) {
 
-    /** What only the node itself knows. */
+    /** The details that only the connection's node knows. */
     public record Details(String address, boolean secured, Instant since) {}
 
-    /** Whether it is a connection of a call bridge. */
+    /** Returns whether this is a call bridge connection. */
     public boolean isBridge() {
         return role.equals(word(Online.Role.ACTIVE)) || role.equals(word(Online.Role.STAND_BY));
     }

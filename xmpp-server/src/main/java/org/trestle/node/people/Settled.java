@@ -8,9 +8,12 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Directory;
 
-/** When call bridges have got in, or were given another secret: what was refused before is mended. Any thread. */
+/**
+ * Tracks when each call bridge last connected or had its secret revoked. Refusals before that time count as resolved.
+ * Thread-safe.
+ */
 public final class Settled {
-    /** By the domain of a component, and by the name of a call bridge. */
+    /** The time of the last such event, keyed by component domain or by call bridge name. */
     private final Map<String, Instant> last = new ConcurrentHashMap<>();
 
     private volatile Instant anybody = Instant.MIN;
@@ -27,16 +30,19 @@ public final class Settled {
     }
 
     /**
-     * Whether a refusal of this moment still counts.
+     * Returns whether a refusal at this time is still unresolved.
      *
-     * @param jid that the call bridge of this name connects as
+     * @param jid the JID with which the named call bridge connects
      */
     public boolean isOpen(Instant refused, String name, String jid) {
         return refused.isAfter(last.getOrDefault(name, Instant.MIN))
                 && refused.isAfter(last.getOrDefault(jid, Instant.MIN));
     }
 
-    /** The same where nobody knows whose refusal it was: if it was not this one that got in, it is refused again soon. */
+    /**
+     * Returns whether a refusal of an unidentified call bridge is still unresolved. Any later connection resolves it;
+     * if a different call bridge connected, the refused one will soon be refused again.
+     */
     public boolean isOpen(Instant refused) {
         return refused.isAfter(anybody);
     }

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rows of texts as nodes tell them each other: a JSON array of arrays. A later version may add texts at the end of a row, which
- * this one leaves alone.
+ * Encodes rows of strings for RPCs between nodes, as a JSON array of arrays. A later version may append columns to a
+ * row, which this version ignores.
  */
 public final class TextRows {
     private static final JsonFactory JSON = new JsonFactory();
@@ -33,7 +33,11 @@ public final class TextRows {
         return bytes.toByteArray();
     }
 
-    /** @throws UncheckedIOException when these are no rows */
+    /**
+     * Decodes rows.
+     *
+     * @throws UncheckedIOException if the input is not valid JSON
+     */
     public static List<List<String>> decode(byte[] bytes) {
         List<List<String>> rows = new ArrayList<>();
         List<String> row = new ArrayList<>();

@@ -1,6 +1,7 @@
 /**
- * Who is connected and who was refused, on all nodes, with the commands that show it. Imports {@code xmpp.server}, what shows
- * logins of {@code xmpp.stream}, {@code turn.journal}, accounts, settings, the console, and the cluster's api.
+ * Lists the connections and refused logins of all nodes, and provides the commands that show them. Imports
+ * {@code xmpp.server}, the login listener of {@code xmpp.stream}, {@code turn.journal}, accounts, settings, the
+ * console, and the cluster's API.
  */
 @NullMarked
 package org.trestle.node.people;

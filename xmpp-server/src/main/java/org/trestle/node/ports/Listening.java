@@ -10,14 +10,14 @@ import org.trestle.node.settings.Interfaces;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Where XMPP listens on this node.
+ * The addresses on which this node listens for XMPP.
  *
- * @param words as the operator named it
- * @param addresses what that means on this machine now
+ * @param words the addresses or interface names that the operator gave
+ * @param addresses the addresses that they currently resolve to on this host
  */
 public record Listening(List<String> words, List<InetAddress> addresses) {
 
-    /** Reads addresses, names of interfaces, and the letters that older consoles have for these. */
+    /** Resolves addresses, interface names, and the legacy console's interface letters. */
     public static Listening of(List<String> words) throws ConsoleException {
         List<InetAddress> addresses = new ArrayList<>();
         for (String word : words) {
@@ -27,8 +27,8 @@ public record Listening(List<String> words, List<InetAddress> addresses) {
     }
 
     private static List<InetAddress> addresses(String word) throws ConsoleException {
-        if (word.isBlank()) { // the resolver would take it for this machine's loopback address
-            throw new ConsoleException("an empty name is neither an address nor an interface of this machine");
+        if (word.isBlank()) { // the resolver would interpret an empty name as the loopback address
+            throw new ConsoleException("an empty name is neither an address nor an interface of this host");
         }
         try {
             NetworkInterface named =
@@ -47,19 +47,17 @@ public record Listening(List<String> words, List<InetAddress> addresses) {
                     && !address.isLoopbackAddress()
                     && NetworkInterface.getByInetAddress(address) == null) {
                 throw new ConsoleException(
-                        "this machine has no address " + address.getHostAddress() + "; it has " + interfaces());
+                        "this host has no address " + address.getHostAddress() + "; it has " + interfaces());
             }
             return List.of(address);
         } catch (IllegalArgumentException beyond) {
             throw new ConsoleException(String.valueOf(beyond.getMessage()), beyond);
         } catch (UnknownHostException neither) {
             throw new ConsoleException(
-                    "\"" + word
-                            + "\" is neither an address nor an interface of this machine (\"ip address\" lists them)",
+                    "\"" + word + "\" is neither an address nor an interface of this host (\"ip address\" lists them)",
                     neither);
         } catch (SocketException unusable) {
-            throw new ConsoleException(
-                    "the interfaces of this machine cannot be listed: " + unusable.getMessage(), unusable);
+            throw new ConsoleException("cannot list the interfaces of this host: " + unusable.getMessage(), unusable);
         }
     }
 

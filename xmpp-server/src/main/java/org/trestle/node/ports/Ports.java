@@ -14,12 +14,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.trestle.node.shell.ConsoleException;
 
-/** Finds out before anything starts whether the ports are free, and says who has one that is not. */
+/** Checks before startup that the node's ports are free, and identifies the process that holds a port in use. */
 public final class Ports {
     private static final String LISTENING = "0A";
     private static final int FIRST_UNPRIVILEGED = 1024;
 
-    /** Bytes that /proc/net/tcp writes as one number, in the order of this machine, which is little-endian on all we run on. */
+    /**
+     * The number of address bytes that /proc/net/tcp prints as one number. The byte order is the host's, which is
+     * little-endian on all supported platforms.
+     */
     private static final int WORD = 4;
 
     private Ports() {}
@@ -27,7 +30,7 @@ public final class Ports {
     /**
      * A port that the node will listen on.
      *
-     * @param option the option that sets it
+     * @param option the configuration option that sets it
      */
     public record Port(String purpose, InetAddress address, int number, String option) {}
 
@@ -45,8 +48,8 @@ public final class Ports {
     }
 
     /**
-     * The same for datagrams. A port that the relay's loops share would also be shared with another program of this user,
-     * which would get half of the packets; only a trial like this one finds it.
+     * Checks UDP ports. The relay's event loops share their port, so another program of the same user could bind it too
+     * and receive half of the packets. Only an exclusive trial bind detects that.
      */
     public static void checkDatagrams(List<Port> ports) throws ConsoleException {
         for (Port port : ports) {
@@ -60,23 +63,26 @@ public final class Ports {
     }
 
     private static String words(Port port, IOException failure) {
-        String where = "port " + port.number() + " (" + port.purpose() + ") of "
+        String where = "port " + port.number() + " (" + port.purpose() + ") on "
                 + port.address().getHostAddress();
         if (!exists(port.address())) {
-            return "this machine has no address " + port.address().getHostAddress()
-                    + ": set trestle.listen.address to one that it has, or to 0.0.0.0";
+            return "this host has no address " + port.address().getHostAddress()
+                    + ": set trestle.listen.address to one of its addresses, or to 0.0.0.0";
         }
         if (isTaken(failure)) {
-            return where + " is taken" + by(port, owner(port));
+            return where + " is in use" + by(port, owner(port));
         }
         if (port.number() < FIRST_UNPRIVILEGED) {
-            return where + " is for root only: set " + port.option()
-                    + " to 1024 or more, or allow the port to this user";
+            return where + " requires root privileges: set " + port.option()
+                    + " to 1024 or higher, or allow this user to bind the port";
         }
         return where + " cannot be used: " + failure.getMessage();
     }
 
-    /** Who has a port, and what to do about it: nobody should stop the node for a port of its own. */
+    /**
+     * Describes the owner of a port and the remedy. If the node itself owns the port, the message must not advise
+     * stopping it.
+     */
     static String by(Port port, Optional<ProcessHandle> owner) {
         if (owner.filter(ProcessHandle.current()::equals).isPresent()) {
             return " by this node itself: choose a free port";
@@ -98,7 +104,10 @@ public final class Ports {
         }
     }
 
-    /** Whether the system says the same of a port that is taken for certain: its words are in the machine's language. */
+    /**
+     * Returns whether the failure means "address in use". The system's message is localized, so it is compared with the
+     * message for a port that is known to be in use.
+     */
     private static boolean isTaken(IOException failure) {
         try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 ServerSocket second = new ServerSocket()) {
@@ -109,7 +118,7 @@ public final class Ports {
         }
     }
 
-    /** The process that listens on the port, as far as this user may know. */
+    /** Returns the process that listens on the port, if this user is allowed to see it. */
     static Optional<ProcessHandle> owner(Port port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port.number());
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
@@ -130,7 +139,10 @@ public final class Ports {
         return Optional.empty();
     }
 
-    /** Whether a listener on one of these addresses is in the way of the other; the table's is in words, each reversed. */
+    /**
+     * Returns whether listeners on the two addresses conflict. {@code listed} is in the format of /proc/net/tcp:
+     * hexadecimal 32-bit words with reversed bytes.
+     */
     private static boolean overlap(String listed, InetAddress wanted) {
         byte[] address = wanted.getAddress();
         StringBuilder words = new StringBuilder();

@@ -1,4 +1,4 @@
-/** Addresses and ports of this machine: what an operator's words for them mean, and whether they are free. */
+/** Resolves the addresses and interface names that operators give, and checks that ports are free. */
 @NullMarked
 package org.trestle.node.ports;
 

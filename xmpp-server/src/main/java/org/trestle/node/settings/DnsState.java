@@ -8,21 +8,21 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What the console set for this node's resolver.
+ * The DNS resolver settings made on this node with console commands.
  *
- * @param zones who is asked for the names of some domains
- * @param records what counts whatever a server says, each as a line of a zone file
+ * @param zones the forward zones
+ * @param records the local records that override DNS, each as a line of a zone file
  */
 public record DnsState(List<Zone> zones, List<String> records) {
 
-    /** Nothing was set: the resolver of the machine counts. */
+    /** The default state, in which the host's resolver configuration applies. */
     public static final DnsState OF_THE_MACHINE = new DnsState(List.of(), List.of());
 
     /**
-     * One server for all names in a domain.
+     * A forward zone: one server for all names in a domain.
      *
-     * @param domain with a dot at its end; a dot alone is every domain
-     * @param server its address, with a port where that is not 53
+     * @param domain the domain with a trailing dot; a single dot matches every domain
+     * @param server the server's address, with a port unless it is 53
      */
     public record Zone(String domain, String server) {}
 

@@ -11,13 +11,13 @@ import org.trestle.cluster.api.UnreadableException;
 /**
  * A domain that the cluster serves.
  *
- * @param name the domain, canonical
- * @param identity its own key and certificate, or null when the node's certificate serves it
+ * @param name the domain in canonical form
+ * @param identity the domain's own key and certificate, or null if it uses the node's certificate
  */
 public record HostedDomain(String name, @Nullable Identity identity) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** A file as the operator named it, with its content (PEM). */
+    /** The name of a file as the operator gave it, and its PEM content. */
     public record NamedPem(String name, String pem) {
         @Override
         public String toString() {
@@ -25,11 +25,11 @@ public record HostedDomain(String name, @Nullable Identity identity) {
         }
     }
 
-    /** A key with its certificate, and the certificates between it and its root. */
+    /** A private key, its certificate, and the intermediate certificates. */
     public record Identity(
             NamedPem key, NamedPem certificate, @Nullable NamedPem bundle) {}
 
-    /** The row's value. */
+    /** Returns the value of the domain's row. */
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeBoolean(identity != null);
@@ -44,7 +44,7 @@ public record HostedDomain(String name, @Nullable Identity identity) {
         });
     }
 
-    /** Reads a row; of a newer version's the certificate is not used. */
+    /** Decodes a row. If a newer version wrote the row, its certificate is ignored. */
     static HostedDomain decode(String name, byte[] value) {
         try {
             return FORMAT.read(value, in -> new HostedDomain(name, in.readBoolean() ? identity(in) : null));

@@ -7,13 +7,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Names of this machine's interfaces, in the order in which older consoles call them {@code a}, {@code b} and so on. */
+/**
+ * The names of this host's network interfaces, in the order in which the legacy console calls them {@code a}, {@code b}
+ * and so on.
+ */
 public record Interfaces(List<String> names) {
     public Interfaces {
         names = List.copyOf(names);
     }
 
-    /** Those that are up and have an address; the loopback counts last. */
+    /** Returns the interfaces that are up and have an address, with loopback last. */
     public static Interfaces here() throws SocketException {
         List<NetworkInterface> found = new ArrayList<>();
         for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
@@ -30,9 +33,10 @@ public record Interfaces(List<String> names) {
     }
 
     /**
-     * The interface that a letter means; every other word, and the name of an interface, stays as it is.
+     * Resolves a letter to an interface name. Any other word, including a one-letter interface name, is returned
+     * unchanged.
      *
-     * @throws IllegalArgumentException when there are fewer interfaces, with words for the operator
+     * @throws IllegalArgumentException with a message for the operator if the host has too few interfaces
      */
     public String named(String word) {
         if (!word.matches("[A-Za-z]") || names.contains(word)) {
@@ -42,7 +46,7 @@ public record Interfaces(List<String> names) {
         if (place < names.size()) {
             return names.get(place);
         }
-        throw new IllegalArgumentException("\"" + word + "\" would be interface number " + (place + 1)
-                + ", and this machine has " + names.size() + ": " + String.join(", ", names));
+        throw new IllegalArgumentException("\"" + word + "\" means interface number " + (place + 1)
+                + ", but this host has only " + names.size() + ": " + String.join(", ", names));
     }
 }

@@ -19,8 +19,8 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * What was set for this node alone, and how it changes: one change after the other, on a thread of their own, which may
- * block. A change is on disk before it is made, and is taken back when it cannot be made.
+ * Holds this node's local settings and serializes changes to them on a dedicated thread, which may block. A change is
+ * written to disk before it is applied, and is rolled back if it cannot be applied.
  */
 public final class NodeChanges implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeChanges.class);
@@ -37,13 +37,17 @@ public final class NodeChanges implements AutoCloseable {
     private final Map<String, TaskMonitor> monitors = new ConcurrentHashMap<>();
     private volatile NodeState state;
 
-    /** A part of a change. */
+    /** One step of a change. */
     @FunctionalInterface
     public interface Step {
         void take() throws ConsoleException;
     }
 
-    /** @param unused takes the folders of certificates that nothing uses any more */
+    /**
+     * Creates the manager.
+     *
+     * @param unused receives the certificate directories that are no longer in use
+     */
     public NodeChanges(Path data, NodeState state, Consumer<String> unused, MeterRegistry registry) {
         this.registry = registry;
         this.data = data;
@@ -51,17 +55,17 @@ public final class NodeChanges implements AutoCloseable {
         this.unused = unused;
     }
 
-    /** What counts now. Any thread. */
+    /** Returns the current settings. Thread-safe. */
     public NodeState now() {
         return state;
     }
 
-    /** Does {@code task} after what is being done; from any thread, without waiting. */
+    /** Queues {@code task} behind the pending changes and returns immediately. Thread-safe. */
     public void later(Runnable task) {
         try {
             thread.execute(task);
         } catch (RejectedExecutionException stopping) {
-            log.debug("a change came while the node stops");
+            log.debug("ignoring a settings change because the node is shutting down");
         }
     }
 
@@ -76,7 +80,7 @@ public final class NodeChanges implements AutoCloseable {
         }
     }
 
-    /** Does {@code change} after what is being done, and waits for it. */
+    /** Queues {@code change} behind the pending changes and waits for it to complete. */
     public void inTurn(Step change) throws ConsoleException {
         Callable<Boolean> task = () -> {
             change.take();
@@ -90,23 +94,26 @@ public final class NodeChanges implements AutoCloseable {
             }
             throw new IllegalStateException(failed.getCause());
         } catch (InterruptedException | RejectedExecutionException stopping) {
-            throw new ConsoleException("this node is stopping", stopping);
+            throw new ConsoleException("this node is shutting down", stopping);
         }
     }
 
-    /** Keeps {@code after}, and does what it asks for; when that fails all is as before. Only in turn. */
+    /**
+     * Saves {@code after} and applies it by running {@code made}. If that fails, the previous settings are restored.
+     * Must be called on the thread that serializes changes.
+     */
     public void keep(NodeState after, Step made) throws ConsoleException {
         NodeState before = state;
         write(after);
         String difference = after.difference(before);
         if (!difference.isEmpty()) {
-            log.info("changed on this node: {}", difference);
+            log.info("local settings changed: {}", difference);
         }
         try {
             made.take();
         } catch (ConsoleException refused) {
             write(before);
-            throw new ConsoleException(refused.getMessage() + "; this node goes on as before", refused);
+            throw new ConsoleException(refused.getMessage() + "; this node keeps its previous settings", refused);
         }
         before.folders().stream()
                 .filter(folder -> !after.folders().contains(folder))
@@ -119,7 +126,7 @@ public final class NodeChanges implements AutoCloseable {
             state = now;
         } catch (IOException unwritable) {
             throw new ConsoleException(
-                    "the node's state cannot be written in " + data + ": " + unwritable.getMessage(), unwritable);
+                    "cannot write the node's settings in " + data + ": " + unwritable.getMessage(), unwritable);
         }
     }
 

@@ -21,15 +21,16 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.disk.Durable;
 
 /**
- * What the console set for this node alone; kept in {@code node.state} of the data directory.
+ * The settings made with console commands that apply to this node only. They are stored in {@code node.state} in the
+ * data directory.
  *
  * @param enabled whether the node serves XMPP
- * @param listen addresses or interfaces to listen on; empty means what the configuration says
- * @param certificate what {@code xmpp certs} installed, or null
- * @param turn what was set for the TURN relay
- * @param dns what was set for the resolver
- * @param domainFiles where certificates of further domains were taken from, by domain; a renewal is noticed there
- * @param syslog where this node's log is sent
+ * @param listen the addresses or interfaces to listen on; if empty, the configuration file applies
+ * @param certificate the certificate that {@code xmpp certs} installed, or null
+ * @param turn the TURN relay settings
+ * @param dns the DNS resolver settings
+ * @param domainFiles the source files of each additional domain's certificate, which are watched for renewals
+ * @param syslog the servers that receive this node's log
  */
 public record NodeState(
         boolean enabled,
@@ -41,17 +42,17 @@ public record NodeState(
         SyslogState syslog) {
     private static final String FILE = "node.state";
 
-    /** A node that nobody changed: it serves. */
+    /** The settings of a new node, which has XMPP enabled. */
     public static final NodeState NEW = new NodeState(
             true, List.of(), null, TurnState.AS_CONFIGURED, DnsState.OF_THE_MACHINE, Map.of(), SyslogState.NONE);
 
     /**
-     * Names of files in the node's file area.
+     * The names of a certificate's files in the node's file store.
      *
-     * @param folder of the area in which the node keeps them; null when they lie in the area itself, as older versions have
-     *     left them
-     * @param sources where the files were taken from, in the same order; a renewal is noticed there. Empty when this node cannot
-     *     read them
+     * @param folder the subdirectory that holds the files; null if they are at the top level, where older versions put
+     *     them
+     * @param sources the source files in the same order, which are watched for renewals; empty if this node cannot read
+     *     them
      */
     public record Certificate(
             String key,
@@ -119,7 +120,7 @@ public record NodeState(
         return new NodeState(enabled, listen, certificate, turn, dns, domainFiles, value);
     }
 
-    /** @param files none: those of this domain are not followed */
+    /** Returns a copy with these source files for a domain. An empty list stops watching the domain's files. */
     public NodeState withDomainFiles(String domain, List<String> files) {
         Map<String, List<String>> all = new TreeMap<>(domainFiles);
         all.remove(domain);
@@ -129,7 +130,7 @@ public record NodeState(
         return new NodeState(enabled, listen, certificate, turn, dns, all, syslog);
     }
 
-    /** The folders of the file area that are in use. */
+    /** Returns the subdirectories of the file store that are in use. */
     public Set<String> folders() {
         return Stream.of(certificate, turn.certificate())
                 .filter(Objects::nonNull)
@@ -138,13 +139,16 @@ public record NodeState(
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The state in {@code data}; {@link #NEW} when there is none. Fails with words when it cannot be read. */
+    /**
+     * Reads the settings from the data directory, or returns {@link #NEW} if there are none. The exception's message is
+     * suitable for operators.
+     */
     public static NodeState read(Path data) throws IOException {
         Path file = data.resolve(FILE);
         return Files.exists(file) ? of(Files.readString(file), file.toString()) : NEW;
     }
 
-    /** What {@link #write} wrote; {@code file} is named when it cannot be read. */
+    /** Parses the text that {@link #write} wrote. {@code file} is used only in the error message. */
     public static NodeState of(String text, String file) throws IOException {
         try {
             Config config = ConfigFactory.parseString(text);
@@ -158,7 +162,7 @@ public record NodeState(
                     config.hasPath("syslog") ? SyslogState.read(config.getConfig("syslog")) : SyslogState.NONE);
         } catch (ConfigException damaged) {
             throw new IOException(
-                    file + " is damaged (" + damaged.getMessage() + "); remove it to start with the node's defaults",
+                    file + " is corrupt (" + damaged.getMessage() + "); remove it to start with the default settings",
                     damaged);
         }
     }
@@ -169,16 +173,16 @@ public record NodeState(
         return files;
     }
 
-    /** Puts the state on disk in one step. */
+    /** Writes the settings to disk atomically. */
     public void write(Path data) throws IOException {
         Durable.write(data.resolve(FILE), text().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** As it is written. */
+    /** Returns the content of the settings file. */
     public String text() {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("enabled", enabled);
-        values.put("clustering", false); // for 0.1.0, which reads it and does nothing with it
+        values.put("clustering", false); // version 0.1.0 requires this key but ignores its value
         values.put("listen", listen);
         if (certificate != null) {
             certificate.write(values);
@@ -204,7 +208,7 @@ public record NodeState(
                 .render(ConfigRenderOptions.defaults().setOriginComments(false).setJson(false));
     }
 
-    /** What is different, in words: for each part what it was and what it is. */
+    /** Describes the old and new value of each setting that differs from {@code before}. */
     public String difference(NodeState before) {
         List<String> changes = new ArrayList<>();
         changed(changes, "enabled", before.enabled, enabled);
@@ -212,7 +216,7 @@ public record NodeState(
         changed(changes, "turn", before.turn, turn);
         changed(changes, "dns", before.dns, dns);
         changed(changes, "syslog", before.syslog, syslog);
-        changed(changes, "files of domains", before.domainFiles, domainFiles);
+        changed(changes, "domain certificate files", before.domainFiles, domainFiles);
         changed(changes, "certificate", file(before.certificate), file(certificate));
         return String.join(", ", changes);
     }

@@ -11,8 +11,8 @@ import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.Setting;
 
 /**
- * What all nodes of the cluster share beside call bridges and users: the domains, and each {@link Setting}. Reads are
- * local; writes fail with {@link org.trestle.cluster.api.ClusterUnavailableException}.
+ * The cluster-wide settings other than call bridges and users: the domains and each {@link Setting}. Reads are local;
+ * writes can fail with {@link org.trestle.cluster.api.ClusterUnavailableException}.
  */
 public final class SharedSettings {
     private final Tables tables;
@@ -21,22 +21,22 @@ public final class SharedSettings {
         this.tables = tables;
     }
 
-    /** What is set; null when nothing is. */
+    /** Returns the value of a setting, or null if it is not set. */
     public <T> @Nullable T get(Setting<T> setting) {
         return setting.get(tables);
     }
 
-    /** Sets it; null takes it back. */
+    /** Sets a value; null clears the setting. */
     public <T> CompletionStage<Tables.Outcome> set(Setting<T> setting, @Nullable T value) {
         return setting.set(tables, value);
     }
 
-    /** The one primary domain, which call bridges live under; null until it is set. */
+    /** Returns the primary domain, of which call bridges are subdomains, or null if it is not set. */
     public @Nullable String domain() {
         return get(Setting.DOMAIN);
     }
 
-    /** Makes {@code domain} the primary one; the former one is served no longer. */
+    /** Makes {@code domain} the primary domain. The previous primary domain is no longer served. */
     public CompletionStage<Tables.Outcome> domain(String domain) {
         Change.Builder change = Setting.DOMAIN.put(Change.of(), domain);
         String former = domain();
@@ -49,7 +49,7 @@ public final class SharedSettings {
         return tables.commit(change.build());
     }
 
-    /** Adds to a change that these are served; the first one is the primary domain when there is none. */
+    /** Extends a change so that these domains are served. The first becomes the primary domain if there is none yet. */
     public void serve(Change.Builder change, List<String> domains) {
         for (String each : domains) {
             if (tables.get(LocalDomains.TABLE, each) == null) {
@@ -61,12 +61,12 @@ public final class SharedSettings {
         }
     }
 
-    /** The names of all domains that are served, ordered. */
+    /** Returns the sorted names of all served domains. */
     public List<String> domainNames() {
         return tables.rows(LocalDomains.TABLE).stream().map(Row::key).toList();
     }
 
-    /** Whether people log in to this domain without an account (XEP-0175). */
+    /** Returns whether the domain allows anonymous login (XEP-0175). */
     public boolean anonymous(String domain) {
         return Setting.anonymous(domain).get(tables) != null;
     }
@@ -75,7 +75,7 @@ public final class SharedSettings {
         return Setting.anonymous(domain).set(tables, allowed ? true : null);
     }
 
-    /** All domains that are served, the primary one among them, ordered by name. */
+    /** Returns all served domains, including the primary one, sorted by name. */
     public List<HostedDomain> domains() {
         return tables.rows(LocalDomains.TABLE).stream()
                 .map(row -> HostedDomain.decode(row.key(), row.value()))
@@ -94,8 +94,8 @@ public final class SharedSettings {
     }
 
     /**
-     * Calls {@code changed} at once, for whatever came since the caller looked, and then after each change, on the thread that
-     * applies the log: it must not block.
+     * Calls {@code changed} immediately, to cover changes since the caller last read, and then after each change. The
+     * callback runs on the thread that applies the log and must not block.
      */
     public Subscription watch(Runnable changed) {
         Subscription domains = tables.watch(LocalDomains.TABLE, (before, after) -> changed.run());

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Where the console has this node send its log. */
+/** The syslog settings made on this node with console commands. */
 public record SyslogState(boolean enabled, List<Server> servers) {
 
-    /** Nothing was set. */
+    /** The default state: disabled, without servers. */
     public static final SyslogState NONE = new SyslogState(false, List.of());
 
-    /** What carries the lines, with the usual port. */
+    /** A syslog transport and its default port. */
     public enum Transport {
         UDP(514),
         TCP(514),
@@ -35,7 +35,11 @@ public record SyslogState(boolean enabled, List<Server> servers) {
         }
     }
 
-    /** @param trust certificates in PEM by which a server is known; null: those that the machine trusts */
+    /**
+     * A syslog server.
+     *
+     * @param trust the PEM certificates that authenticate the server; null to use the host's trust store
+     */
     public record Server(
             String host,
             int port,
@@ -46,7 +50,7 @@ public record SyslogState(boolean enabled, List<Server> servers) {
             return host.equals(otherHost) && port == otherPort;
         }
 
-        /** As it is typed and shown. */
+        /** Returns the form that commands accept and display. */
         @Override
         public String toString() {
             return (host.contains(":") ? "[" + host + "]" : host) + ":" + port + " " + transport.word();
@@ -80,7 +84,7 @@ public record SyslogState(boolean enabled, List<Server> servers) {
         return new SyslogState(value, servers);
     }
 
-    /** One server at a host and port: a former one there goes. */
+    /** Adds a server, replacing any server with the same host and port. */
     public SyslogState with(Server server) {
         return new SyslogState(
                 enabled,
@@ -94,7 +98,7 @@ public record SyslogState(boolean enabled, List<Server> servers) {
                 servers.stream().filter(server -> !server.isAt(host, port)).toList());
     }
 
-    /** For the log. */
+    /** Returns a description for the log. */
     @Override
     public String toString() {
         return (enabled ? "enabled " : "disabled ") + servers;

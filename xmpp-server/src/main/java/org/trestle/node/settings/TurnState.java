@@ -8,14 +8,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the console set for this node's TURN relay; whatever is null counts as the configuration says.
+ * The TURN relay settings made on this node with console commands. Where a value is null, the configuration file
+ * applies.
  *
- * @param enabled whether the node relays
- * @param listen addresses or interfaces
- * @param tlsPort the port for TLS and DTLS; 0 is none
- * @param publicAddress what clients are told behind a 1:1 NAT; empty is none
- * @param name what clients over TLS are told; empty is a name of the certificate
- * @param certificate what {@code turn certs} installed
+ * @param enabled whether the relay runs
+ * @param listen the addresses or interfaces to listen on
+ * @param tlsPort the port for TLS and DTLS; 0 for none
+ * @param publicAddress the address advertised to clients behind a 1:1 NAT; empty for none
+ * @param name the host name advertised for TLS; if empty, a name from the certificate is used
+ * @param certificate the certificate that {@code turn certs} installed
  */
 public record TurnState(
         @Nullable Boolean enabled,
@@ -25,14 +26,14 @@ public record TurnState(
         @Nullable String name,
         NodeState.@Nullable Certificate certificate) {
 
-    /** Nothing was set: the configuration counts. */
+    /** The default state, in which the configuration file applies. */
     public static final TurnState AS_CONFIGURED = new TurnState(null, null, null, null, null, null);
 
     public TurnState {
         listen = listen == null ? null : List.copyOf(listen);
     }
 
-    /** Whether a relay is to be where {@code other} has it. */
+    /** Returns whether both states have the same listen addresses, TLS port and public address. */
     public boolean isWhere(TurnState other) {
         return Objects.equals(listen, other.listen)
                 && Objects.equals(tlsPort, other.tlsPort)

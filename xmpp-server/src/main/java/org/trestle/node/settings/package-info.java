@@ -1,6 +1,7 @@
 /**
- * What operators set with the console: what the whole cluster shares, in the replicated tables {@code settings} and
- * {@code domains}, and what one node keeps for itself, in a file of its data directory. Imports the cluster's tables.
+ * Settings that operators change with console commands. Cluster-wide settings are in the replicated tables
+ * {@code settings} and {@code domains}; a node's local settings are in a file in its data directory. Imports the
+ * cluster's tables.
  */
 @NullMarked
 package org.trestle.node.settings;

@@ -11,7 +11,7 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 
-/** Accounts: people, their contacts, who manages them, and how somebody gets one. */
+/** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
 public final class AccountsCapability implements Capability {
     private final Cluster cluster;
     private final Accounts accounts;

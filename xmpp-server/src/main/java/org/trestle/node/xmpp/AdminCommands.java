@@ -14,7 +14,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp admin …}: the users who may manage the others in their clients (XEP-0133). */
+/** The {@code xmpp admin} commands. Administrators can manage other users from an XMPP client (XEP-0133). */
 public final class AdminCommands {
     private static final Fields<List<String>> ADMINS =
             Fields.lines("admins", Schema.TEXT, jid -> jid, "no administrators; add one with \"xmpp admin add <jid>\"");
@@ -34,10 +34,16 @@ public final class AdminCommands {
     public static List<CommandDefinition<AdminCommands, ?>> definitions() {
         return List.of(
                 CommandDefinition.change(
-                        "xmpp admin add", "<jid>", "lets a user manage the others, in a client", AdminCommands::add),
+                        "xmpp admin add",
+                        "<jid>",
+                        "allows a user to manage other users from an XMPP client (XEP-0133)",
+                        AdminCommands::add),
                 CommandDefinition.change(
-                        "xmpp admin del", "<jid>", "takes that back; the user stays", AdminCommands::del),
-                CommandDefinition.look("xmpp admin list", "", "lists the users who may", ADMINS, AdminCommands::list));
+                        "xmpp admin del",
+                        "<jid>",
+                        "revokes a user's administrator rights; keeps the account",
+                        AdminCommands::del),
+                CommandDefinition.look("xmpp admin list", "", "lists the administrators", ADMINS, AdminCommands::list));
     }
 
     private Done add(Request request) throws ConsoleException {
@@ -47,7 +53,7 @@ public final class AdminCommands {
 
     private Done del(Request request) throws ConsoleException {
         Await.everywhere(cluster, accounts.admin(request.argument(0), false));
-        return Done.of("user " + request.argument(0) + " is an administrator no longer");
+        return Done.of("user " + request.argument(0) + " is no longer an administrator");
     }
 
     private List<String> list(Request request) {

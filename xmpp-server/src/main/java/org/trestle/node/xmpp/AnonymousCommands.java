@@ -13,13 +13,13 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp anonymous …}: the domains that people log in to without an account (XEP-0175). */
+/** The {@code xmpp anonymous} commands, which control anonymous login (XEP-0175) per domain. */
 public final class AnonymousCommands {
     private static final Fields<List<String>> DOMAINS = Fields.lines(
             "domains",
             Schema.TEXT,
             domain -> domain,
-            "nobody logs in without an account; \"xmpp anonymous enable <domain>\" allows it");
+            "no domain allows anonymous login; enable it with \"xmpp anonymous enable <domain>\"");
 
     private final Cluster cluster;
     private final SharedSettings settings;
@@ -38,17 +38,17 @@ public final class AnonymousCommands {
                 CommandDefinition.change(
                         "xmpp anonymous enable",
                         "<domain>",
-                        "lets everybody log in to a domain, without an account",
+                        "allows anyone to log in to a domain without an account",
                         AnonymousCommands::enable),
                 CommandDefinition.change(
                         "xmpp anonymous disable",
                         "<domain>",
-                        "takes that back; who is here stays",
+                        "disables anonymous login for a domain; existing sessions stay connected",
                         AnonymousCommands::disable),
                 CommandDefinition.look(
                         "xmpp anonymous list",
                         "",
-                        "lists the domains that need no account",
+                        "lists the domains that allow anonymous login",
                         DOMAINS,
                         AnonymousCommands::list));
     }
@@ -60,16 +60,16 @@ public final class AnonymousCommands {
                     + domain + "\" first");
         }
         Await.everywhere(cluster, settings.anonymous(domain, true));
-        return Done.of("everybody can log in to " + domain + " without an account");
+        return Done.of("anonymous login is enabled for " + domain + "; anyone can log in without an account");
     }
 
     private Done disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (!settings.anonymous(domain)) {
-            return Done.of("nobody logs in to " + domain + " without an account; nothing was changed");
+            return Done.of("anonymous login is already disabled for " + domain + "; nothing was changed");
         }
         Await.everywhere(cluster, settings.anonymous(domain, false));
-        return Done.of("nobody logs in to " + domain + " without an account any more; who is here stays");
+        return Done.of("anonymous login is disabled for " + domain + "; existing sessions stay connected");
     }
 
     private List<String> list(Request request) {

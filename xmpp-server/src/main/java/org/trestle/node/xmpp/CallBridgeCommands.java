@@ -29,11 +29,11 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.RoomServices;
 
-/** {@code xmpp callbridge …}: which call bridges may connect, to any node. */
+/** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
 public final class CallBridgeCommands implements Capability {
     private static final String SECRET_FILE = "--secret-file";
 
-    /** A call bridge with as much of its secret as was asked for. */
+    /** A call bridge for display. The secret and the fingerprint are null unless they were requested. */
     private record Shown(
             String name,
             @Nullable String domain,
@@ -82,26 +82,29 @@ public final class CallBridgeCommands implements Capability {
                 CommandDefinition.change(
                         "xmpp callbridge add",
                         "<name>",
-                        "lets a call bridge connect, and makes its secret",
+                        "adds a call bridge and generates its secret",
                         FIELDS,
                         CallBridgeCommands::add),
                 CommandDefinition.change(
                         "xmpp callbridge add-secret",
                         "<name> [--secret-file FILE]",
-                        "lets a call bridge connect with a secret that it has; asks for it",
+                        "adds a call bridge with an existing secret; prompts for it if no file is given",
                         CallBridgeCommands::addSecret),
                 CommandDefinition.change(
                         "xmpp callbridge del",
                         "<name>",
-                        "revokes a call bridge and ends its connections",
+                        "removes a call bridge and closes its connections",
                         CallBridgeCommands::del),
                 CommandDefinition.change(
                         "xmpp callbridge grant",
                         "<name>",
-                        "lets a call bridge manage users, guests among them",
+                        "allows a call bridge to manage users, including guest accounts",
                         CallBridgeCommands::grant),
                 CommandDefinition.change(
-                        "xmpp callbridge withdraw", "<name>", "takes that back", CallBridgeCommands::withdraw),
+                        "xmpp callbridge withdraw",
+                        "<name>",
+                        "revokes a call bridge's permission to manage users",
+                        CallBridgeCommands::withdraw),
                 CommandDefinition.look(
                         "xmpp callbridge list",
                         "[--show-secrets]",
@@ -129,7 +132,7 @@ public final class CallBridgeCommands implements Capability {
         return Done.of("callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
     }
 
-    /** A call bridge of this name would have the address of a domain, or of rooms, that the server answers for itself. */
+    /** Rejects a call bridge name whose address would collide with a served domain or a MUC service. */
     private void notADomain(String name) throws ConsoleException {
         List<String> domains =
                 settings.domains().stream().map(HostedDomain::name).toList();
@@ -139,14 +142,14 @@ public final class CallBridgeCommands implements Capability {
             if (domains.contains(address)) {
                 throw new ConsoleException(
                         Obstacle.CONFLICT,
-                        address + " is a domain that this server serves; choose another name, or "
-                                + "\"xmpp multi_domain del " + address + "\" first");
+                        address + " is a domain of this server; choose another name, or run \"xmpp multi_domain del "
+                                + address + "\" first");
             }
             if (rooms.contains(address)) {
                 throw new ConsoleException(
                         Obstacle.CONFLICT,
-                        address + " is the address of rooms; choose another name, or \"xmpp muc del " + address
-                                + "\" first");
+                        address + " is the domain of a MUC service; choose another name, or run \"xmpp muc del "
+                                + address + "\" first");
             }
         }
     }
@@ -163,7 +166,7 @@ public final class CallBridgeCommands implements Capability {
 
     private Done withdraw(Request request) throws ConsoleException {
         Await.everywhere(cluster, callBridges.grant(request.argument(0), false));
-        return Done.of("callbridge " + request.argument(0) + " may manage users no longer");
+        return Done.of("callbridge " + request.argument(0) + " may no longer manage users");
     }
 
     private List<Shown> list(Request request) {
@@ -183,7 +186,10 @@ public final class CallBridgeCommands implements Capability {
                 nodes(bridge.name() + "." + settings.domain()));
     }
 
-    /** Those to which it is connected: the first has the active connection, the others stand by. */
+    /**
+     * Returns the nodes to which the call bridge is connected. The first has the active connection; the others are
+     * standbys.
+     */
     private List<String> nodes(String domain) {
         List<Attachment> connections = cluster.directory().attachments(domain);
         if (connections.isEmpty()) {

@@ -27,12 +27,12 @@ import org.trestle.xmpp.feature.roster.RosterImport;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** {@code xmpp user import-contacts}: who sees whose presence, for users that come from another server. */
+/** The {@code xmpp user import-contacts} command, which imports rosters for users who migrate from another server. */
 public final class ContactCommands {
-    /** Rosters that are on their way to the cluster at once. */
+    /** The maximum number of roster changes in flight. */
     private static final int BATCH = 100;
 
-    /** Lines that are quoted when they are wrong. */
+    /** The maximum number of errors in text output. */
     private static final int QUOTED = 20;
 
     private static final Fields<Contacts> CONTACTS = Fields.<Contacts>of()
@@ -59,7 +59,7 @@ public final class ContactCommands {
         return List.of(CommandDefinition.change(
                 "xmpp user import-contacts",
                 "<csv-file>",
-                "makes users each other's contacts from lines jid,contact,contact...",
+                "imports mutual roster subscriptions from CSV lines of the form jid,contact,contact...",
                 CONTACTS,
                 ContactCommands::importAll));
     }
@@ -76,13 +76,13 @@ public final class ContactCommands {
             }
         }
         if (sheet.rows().isEmpty()) {
-            request.progress("there is no user in this file");
+            request.progress("the file contains no users");
         }
         int full = 0;
         RosterImport rosters = new RosterImport(cluster.tables());
         Map<BareJid, String> crowded = rosters.withoutCrowded(wanted);
         crowded.forEach(
-                (jid, why) -> errors.add(jid + " gets none of these contacts, and none of them gets it: " + why));
+                (jid, why) -> errors.add(jid + " was skipped, and was not added to its contacts' rosters: " + why));
         List<Map.Entry<BareJid, Set<BareJid>>> all = List.copyOf(wanted.entrySet());
         Progress progress = new Progress(request, "users");
         for (int from = 0; from < all.size(); from += BATCH) {
@@ -100,8 +100,8 @@ public final class ContactCommands {
     }
 
     /**
-     * Adds what a line says, in both directions; or says what is wrong with it, and adds nothing. Repeats nothing of it: the file
-     * may be the one with the passwords.
+     * Adds the subscriptions of one line in both directions and returns null, or adds nothing and returns an error. The
+     * error never quotes the line, because the operator may have given the password file by mistake.
      */
     private @Nullable String read(Sheet sheet, SheetRow row, Map<BareJid, Set<BareJid>> wanted) {
         if (row.error() != null) {
@@ -116,10 +116,10 @@ public final class ContactCommands {
                 continue;
             }
             if (!(Jid.parse(Letters.trim(row.field(column))) instanceof BareJid jid)) {
-                return "field " + (column + 1) + " is no user@domain";
+                return "field " + (column + 1) + " is not of the form user@domain";
             }
             if (!accounts.exists(jid.toString())) {
-                return "there is no account of the name in field " + (column + 1) + " (\"xmpp user list\")";
+                return "the account in field " + (column + 1) + " does not exist (\"xmpp user list\")";
             }
             if (column == first) {
                 account = jid;
@@ -139,7 +139,10 @@ public final class ContactCommands {
         return null;
     }
 
-    /** Where the heading names contacts, these columns and those that it does not name; else all. */
+    /**
+     * Returns whether a column holds a contact. If the header names contact columns, these and any columns beyond the
+     * header do; otherwise all columns do.
+     */
     private static boolean isContact(Sheet sheet, int column) {
         return sheet.named(ContactCommands::contact) < 0
                 || column >= sheet.heading().size()
@@ -150,7 +153,7 @@ public final class ContactCommands {
         return name.startsWith("contact") || name.startsWith("kontakt");
     }
 
-    /** What was done; lines and rosters that were left out make it a failure. */
+    /** The result of an import. It counts as a failure if any line or roster was skipped. */
     record Contacts(int rosters, int full, List<String> errors) {
         boolean success() {
             return full == 0 && errors.isEmpty();
@@ -167,12 +170,12 @@ public final class ContactCommands {
             if (full > 0) {
                 text.append("FAILURE: ")
                         .append(full)
-                        .append(" rosters were not changed, because the cluster did not answer; import the file"
-                                + " again\n");
+                        .append(
+                                " rosters were not changed because the cluster did not respond; import the file again\n");
             }
             return text.append(success() ? "SUCCESS: " : "FAILURE: only ")
                     .append(rosters)
-                    .append(" users have the contacts of this file\n")
+                    .append(" users now have the contacts from this file\n")
                     .toString();
         }
     }

@@ -25,7 +25,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** {@code xmpp domain} and {@code xmpp multi_domain …}: the domains of the whole cluster. */
+/** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
 public final class DomainCommands implements Capability {
     private static final Fields<HostedDomain> FIELDS = Fields.<HostedDomain>of()
             .with("Domain", "domain", Schema.TEXT, HostedDomain::name)
@@ -38,7 +38,7 @@ public final class DomainCommands implements Capability {
             .with("Bundle file", "bundleFile", Schema.TEXT, domain -> file(domain, HostedDomain.Identity::bundle));
 
     private static final Fields<List<HostedDomain>> LIST =
-            Fields.blocks("domains", FIELDS, "no domains beside the primary one");
+            Fields.blocks("domains", FIELDS, "no domains other than the primary one");
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -74,19 +74,19 @@ public final class DomainCommands implements Capability {
                 CommandDefinition.change(
                         "xmpp domain",
                         "<domain-name>",
-                        "sets the primary domain, on all nodes",
+                        "sets the primary domain of the cluster",
                         DomainCommands::domain),
                 CommandDefinition.change(
                         "xmpp multi_domain add",
                         "<domain> [<key-file>] [<crt-file>] [<crt-bundle>] [--force]",
-                        "serves one more domain, on all nodes",
+                        "adds a domain to the cluster, optionally with its own certificate",
                         DomainCommands::add),
                 CommandDefinition.change(
-                        "xmpp multi_domain del", "<domain>", "serves a domain no longer", DomainCommands::del),
+                        "xmpp multi_domain del", "<domain>", "stops serving a domain", DomainCommands::del),
                 CommandDefinition.look(
                         "xmpp multi_domain list",
                         "",
-                        "lists the domains beside the primary one",
+                        "lists the domains other than the primary one",
                         LIST,
                         DomainCommands::list));
     }
@@ -95,7 +95,7 @@ public final class DomainCommands implements Capability {
         String domain = hostName(request.argument(0));
         String former = settings.domain();
         if (domain.equals(former)) {
-            return Done.of("the domain is " + domain + " already");
+            return Done.of("the domain is already " + domain);
         }
         notOfACallBridge(domain);
         Await.everywhere(cluster, settings.domain(domain));
@@ -103,8 +103,8 @@ public final class DomainCommands implements Capability {
                 ? Done.of("the domain is " + domain)
                 : Done.of(
                         "the domain is " + domain + "; it was " + former,
-                        "users of " + former + " cannot log in any more, and call bridges are <name>." + domain
-                                + " now");
+                        "users of " + former + " can no longer log in, and call bridges now connect as <name>."
+                                + domain);
     }
 
     private Done add(Request request) throws ConsoleException, IOException {
@@ -120,20 +120,23 @@ public final class DomainCommands implements Capability {
         notOfACallBridge(domain);
         boolean served = settings.domainNames().contains(domain);
         if (served && identity == null) {
-            return Done.of("the domain " + domain + " is served already; nothing was changed");
+            return Done.of("the domain " + domain + " is already served; nothing was changed");
         }
         List<String> files = found == null ? List.of() : Identities.sources(request, found);
         Await.everywhere(cluster, settings.add(new HostedDomain(domain, identity)));
         xmpp.follow(domain, files);
         return Done.of(
-                "the domain " + domain + (served ? " is served already; it has this certificate now" : " is served"));
+                "the domain " + domain + (served ? " is already served; it now uses this certificate" : " is served"));
     }
 
     private void notOfACallBridge(String domain) throws ConsoleException {
         notOfACallBridge(callBridges, settings, domain);
     }
 
-    /** A domain is the server's or a call bridge's, never both: the server would answer for the bridge. */
+    /**
+     * Rejects a domain that is the address of a call bridge, because the server would then answer in place of the
+     * bridge.
+     */
     public static void notOfACallBridge(CallBridges callBridges, SharedSettings settings, String domain)
             throws ConsoleException {
         for (CallBridge bridge : callBridges.list()) {
@@ -142,7 +145,7 @@ public final class DomainCommands implements Capability {
                     throw new ConsoleException(
                             Obstacle.CONFLICT,
                             domain + " is the address of the call bridge " + bridge.name()
-                                    + "; choose another domain, or \"xmpp callbridge del " + bridge.name()
+                                    + "; choose another domain, or run \"xmpp callbridge del " + bridge.name()
                                     + "\" first");
                 }
             }
@@ -159,11 +162,11 @@ public final class DomainCommands implements Capability {
         if (settings.domains().stream().noneMatch(served -> served.name().equals(domain))) {
             throw new ConsoleException(
                     Obstacle.MISSING,
-                    "the domain " + domain + " is not served (\"xmpp multi_domain list\" shows which are)");
+                    "the domain " + domain + " is not served (\"xmpp multi_domain list\" shows the domains)");
         }
         Await.everywhere(cluster, settings.remove(domain));
         xmpp.follow(domain, List.of());
-        return Done.of("the domain " + domain + " is served no longer");
+        return Done.of("the domain " + domain + " is no longer served");
     }
 
     private List<HostedDomain> list(Request request) {
@@ -174,20 +177,20 @@ public final class DomainCommands implements Capability {
                 .toList();
     }
 
-    /** The name of a domain's own file; null when it has none. */
+    /** Returns the name of one of the domain's certificate files, or null if it has none. */
     private static @Nullable String file(HostedDomain domain, Fields.Getter<HostedDomain.Identity, NamedPem> which) {
         HostedDomain.Identity identity = domain.identity();
         NamedPem file = identity == null ? null : which.of(identity);
         return file == null ? null : file.name();
     }
 
-    /** A domain that users and certificates can have. */
+    /** Parses a domain name that is valid both in JIDs and in certificates. */
     public static String hostName(String text) throws ConsoleException {
         try {
             return DomainName.of(text);
         } catch (IllegalArgumentException wrong) {
             throw new ConsoleException(
-                    "\"" + text + "\" is no domain, such as example.com" + wrong.getMessage(), wrong);
+                    "\"" + text + "\" is not a domain name such as example.com" + wrong.getMessage(), wrong);
         }
     }
 
@@ -196,6 +199,6 @@ public final class DomainCommands implements Capability {
         if (jid instanceof DomainJid) {
             return jid.domain();
         }
-        throw new ConsoleException("\"" + text + "\" is no domain, such as example.com");
+        throw new ConsoleException("\"" + text + "\" is not a domain name such as example.com");
     }
 }

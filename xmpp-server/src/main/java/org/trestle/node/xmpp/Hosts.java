@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.node.shell.ConsoleException;
 
-/** Reads a host as RFC 6120 4.9.3.19 writes it: a name or an address, an IPv6 one in brackets, and perhaps a port. */
+/**
+ * Parses a host in the syntax of RFC 6120 4.9.3.19: a name, an IPv4 address or a bracketed IPv6 address, with an
+ * optional port.
+ */
 final class Hosts {
     private static final Pattern NAME = Pattern.compile(
             "(?i)(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
@@ -27,12 +30,12 @@ final class Hosts {
         if (text.startsWith("[")) {
             boolean whole = text.endsWith("]") || text.contains("]:");
             if (!whole || !NetUtil.isValidIpV6Address(address.host())) {
-                throw refusal(text, "what is in brackets is no IPv6 address");
+                throw refusal(text, "the text in brackets is not an IPv6 address");
             }
         } else if (address.host().indexOf(':') >= 0) {
-            throw refusal(text, "an IPv6 address stands in brackets");
+            throw refusal(text, "an IPv6 address must be in brackets");
         } else if (NUMBERS.matcher(address.host()).matches() && !NetUtil.isValidIpV4Address(address.host())) {
-            throw refusal(text, "a number in it is no part of an address");
+            throw refusal(text, "it is not a valid IPv4 address");
         } else if (!NAME.matcher(address.host()).matches()) {
             throw refusal(text, null);
         }
@@ -40,8 +43,8 @@ final class Hosts {
     }
 
     private static ConsoleException refusal(String text, @Nullable String why) {
-        return new ConsoleException("\"" + text
-                + "\" is no host, such as xmpp2.example.com, xmpp2.example.com:5224 or [2001:db8::2]:5222"
-                + (why == null ? "" : ": " + why));
+        return new ConsoleException(
+                "\"" + text + "\" is not a host such as xmpp2.example.com, xmpp2.example.com:5224 or [2001:db8::2]:5222"
+                        + (why == null ? "" : ": " + why));
     }
 }

@@ -22,13 +22,13 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 
-/** How people log in on this node: the mechanisms, their limits, and what is counted of both. */
+/** Builds this node's SASL mechanisms, with their rate limits and metrics. */
 public final class LoginMechanisms {
     private static final int WAITING = 1024;
 
     private LoginMechanisms() {}
 
-    /** Those whose certificates clients may log in with; empty when the configuration names none. */
+    /** Returns the CA certificates that are trusted for client certificate login; empty if none are configured. */
     public static List<X509Certificate> authorities(XmppConfig.Clients clients) throws PkiException {
         Path file = clients.authorities();
         if (file == null) {
@@ -37,7 +37,7 @@ public final class LoginMechanisms {
         return PkiFile.of(file).readable();
     }
 
-    /** {@code anonymous}: whether people log in to this domain without an account. */
+    /** Builds the mechanisms. {@code anonymous} tests whether a domain allows anonymous login. */
     public static SaslMechanisms mechanisms(
             XmppConfig.Clients clients,
             List<X509Certificate> authorities,
@@ -63,7 +63,10 @@ public final class LoginMechanisms {
                 new AccountMechanisms.Anonymous(anonymous, strangers));
     }
 
-    /** What is done beside the event loops for those who ask about logins; refuses more when much of it waits. */
+    /**
+     * Creates the bounded executor that records refused logins and answers queries off the event loops. It rejects
+     * tasks when its queue is full.
+     */
     public static ExecutorService desk() {
         return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING), task -> {
             Thread thread = new Thread(task, "people");

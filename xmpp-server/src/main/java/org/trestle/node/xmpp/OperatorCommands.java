@@ -19,7 +19,10 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code user …}: the accounts without XMPP, for pages and programs. */
+/**
+ * The {@code user} commands, which manage operator accounts. These log in to the web pages, the HTTP API and SSH, but
+ * not to XMPP.
+ */
 public final class OperatorCommands {
     private static final String PASSWORD_FILE = "--password-file";
 
@@ -31,7 +34,7 @@ public final class OperatorCommands {
             "users",
             OPERATOR,
             operator -> operator.name() + " (" + operator.role().word() + ")",
-            "no accounts without XMPP; add one with \"user add <name> admin|audit|api\"");
+            "no operator accounts; add one with \"user add <name> admin|audit|api\"");
 
     private final Cluster cluster;
     private final Operators operators;
@@ -54,19 +57,22 @@ public final class OperatorCommands {
                 CommandDefinition.change(
                         "user add",
                         "<name> <admin|audit|api> [--password-file FILE]",
-                        "adds an account without XMPP: admin may do everything, audit may look, api is for programs",
+                        "adds an operator account: admin has full access, audit is read-only, api is for programs",
                         OperatorCommands::add),
                 CommandDefinition.change(
                         "user passwd",
                         "<name> [--password-file FILE]",
-                        "gives it another password",
+                        "changes the password of an operator account",
                         OperatorCommands::passwd),
                 CommandDefinition.change(
-                        "user del", "<name>", "removes it and ends its sessions", OperatorCommands::del),
+                        "user del",
+                        "<name>",
+                        "removes an operator account and ends its sessions",
+                        OperatorCommands::del),
                 CommandDefinition.look(
                         "user list",
                         "",
-                        "lists the accounts without XMPP; \"xmpp user list\" has the users",
+                        "lists the operator accounts; \"xmpp user list\" lists the XMPP users",
                         OPERATORS,
                         OperatorCommands::list));
     }
@@ -82,20 +88,20 @@ public final class OperatorCommands {
         Freshness.await(cluster, request);
         if (operators.find(name) != null) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, name + " exists already; another password: \"user passwd " + name + "\"");
+                    Obstacle.CONFLICT, name + " already exists; change its password with \"user passwd " + name + "\"");
         }
         String namesake = name + "@" + settings.domain();
         if (accounts.isAdmin(namesake)) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "the administrator " + namesake + " logs in as \"" + name + "\", too; take another name");
+                    "the administrator " + namesake + " already logs in as \"" + name + "\"; choose another name");
         }
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.everywhere(cluster, operators.add(name, role, password));
         return Done.of(
                 "user " + name + " added (" + role.word() + ")",
-                "it may log in with SSH, too (\"user ssh\" shows where); \"user ssh disable " + name
-                        + "\" takes that back");
+                "this account can also log in with SSH (\"user ssh\" shows the address); \"user ssh " + "disable "
+                        + name + "\" prevents that");
     }
 
     private static String name(Request request) throws ConsoleException {
@@ -110,15 +116,15 @@ public final class OperatorCommands {
         return Arrays.stream(Operator.Role.values())
                 .filter(role -> role.word().equals(word))
                 .findFirst()
-                .orElseThrow(() -> new ConsoleException(
-                        "\"" + word + "\" is no role; admin may do everything, audit may look, api is for programs"));
+                .orElseThrow(() -> new ConsoleException("\"" + word
+                        + "\" is not a role; admin has full access, audit is read-only, api is for programs"));
     }
 
     private Done passwd(Request request) throws ConsoleException, IOException {
         String name = name(request);
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.everywhere(cluster, operators.passwd(name, password));
-        return Done.of("user " + name + " has another password");
+        return Done.of("password of user " + name + " changed");
     }
 
     private Done del(Request request) throws ConsoleException {

@@ -117,7 +117,7 @@ public final class RoomAdminCommands {
                 CommandDefinition.look(
                         "xmpp room limits",
                         "",
-                        "shows the limits of rooms that can be set",
+                        "shows the configurable room limits",
                         LIMITS,
                         RoomAdminCommands::limits),
                 CommandDefinition.change(

@@ -19,7 +19,7 @@ import org.trestle.xmpp.feature.jitsi.Setups;
 import org.trestle.xmpp.feature.muc.RoomServices;
 import org.trestle.xmpp.feature.muc.RoomServices.Use;
 
-/** {@code xmpp muc …}: the domains that have rooms (XEP-0045). */
+/** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
 public final class RoomCommands {
     private static final Fields<Use> SERVICE = Fields.<Use>of()
             .with("domain", Schema.TEXT, Use::domain)
@@ -30,8 +30,8 @@ public final class RoomCommands {
             "services",
             SERVICE,
             use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.people()
-                    + (use.people() == 1 ? " person" : " people"),
-            "no domain has rooms; \"xmpp muc add <domain>\" gives one some");
+                    + (use.people() == 1 ? " occupant" : " occupants"),
+            "no MUC services; add one with \"xmpp muc add <domain>\"");
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -52,13 +52,17 @@ public final class RoomCommands {
                 CommandDefinition.change(
                         "xmpp muc add",
                         "<domain>",
-                        "gives a domain rooms; conference.<domain> of each domain has some already",
+                        "adds a multi-user chat (MUC) service; each domain has conference.<domain> by default",
                         RoomCommands::add),
-                CommandDefinition.change("xmpp muc del", "<domain>", "takes them away", RoomCommands::del),
+                CommandDefinition.change(
+                        "xmpp muc del",
+                        "<domain>",
+                        "removes a MUC service; its rooms return if it is added again",
+                        RoomCommands::del),
                 CommandDefinition.look(
                         "xmpp muc list",
                         "",
-                        "lists the domains that have rooms, and who is there",
+                        "lists the MUC services with their numbers of rooms and occupants",
                         SERVICES,
                         RoomCommands::list));
     }
@@ -72,32 +76,32 @@ public final class RoomCommands {
         if (settings.domainNames().contains(domain)) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "people log in to " + domain + "; rooms need a domain of their own, such as conference." + domain);
+                    domain + " is a user domain; a MUC service needs its own domain, such as conference." + domain);
         }
         if (has(domain)) {
-            return Done.of(domain + " has rooms already; nothing was changed");
+            return Done.of(domain + " is already a MUC service; nothing was changed");
         }
         DomainCommands.notOfACallBridge(callBridges, settings, domain);
         Await.everywhere(cluster, RoomServices.set(cluster.tables(), domain, true));
-        return Done.of(domain + " has rooms now");
+        return Done.of(domain + " is now a MUC service");
     }
 
     private Done del(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (!has(domain)) {
-            return Done.of(domain + " has no rooms; nothing was changed");
+            return Done.of(domain + " is not a MUC service; nothing was changed");
         }
         for (Setup each : Setups.all(cluster.tables())) {
             if (domain.equals(each.rooms()) || domain.equals(each.breweries())) {
                 throw new ConsoleException(
                         Obstacle.CONFLICT,
-                        "Jitsi Meet needs the rooms of " + domain + "; \"xmpp jitsi disable " + each.domain()
-                                + "\" takes them away");
+                        "Jitsi Meet uses the MUC service " + domain + "; \"xmpp jitsi disable " + each.domain()
+                                + "\" removes it");
             }
         }
         Await.everywhere(cluster, RoomServices.set(cluster.tables(), domain, false));
         return Done.of(
-                domain + " has no rooms any more; \"xmpp muc add " + domain + "\" brings them back as they were");
+                domain + " is no longer a MUC service; \"xmpp muc add " + domain + "\" restores it with its rooms");
     }
 
     private List<Use> list(Request request) {

@@ -19,7 +19,10 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.contact.ContactFeature;
 import org.trestle.xmpp.session.Setting;
 
-/** {@code xmpp registration} and {@code xmpp contact}: what strangers may do, and whom they may write to. */
+/**
+ * The {@code xmpp registration} and {@code xmpp contact} commands: in-band registration (XEP-0077) and the server's
+ * contact addresses (XEP-0157).
+ */
 public final class ServiceCommands {
     private static final String NO_CONTACTS =
             "no addresses are published; add some with \"xmpp contact set <role> <address>…\"\n";
@@ -56,28 +59,35 @@ public final class ServiceCommands {
                 CommandDefinition.look(
                         "xmpp registration",
                         "",
-                        "shows whether people may make accounts themselves",
+                        "shows whether in-band registration is enabled",
                         REGISTRATION,
                         ServiceCommands::show),
                 CommandDefinition.change(
                         "xmpp registration enable",
                         "",
-                        "lets people make accounts themselves (XEP-0077)",
+                        "allows anyone to register an account from an XMPP client (XEP-0077)",
                         (commands, request) -> commands.registration(true)),
                 CommandDefinition.change(
                         "xmpp registration disable",
                         "",
-                        "takes that back",
+                        "disables in-band registration",
                         (commands, request) -> commands.registration(false)),
                 CommandDefinition.change(
                         "xmpp contact set",
                         "<role> <address>…",
-                        "addresses that are published for a role, such as abuse mailto:abuse@example.com",
+                        "publishes contact addresses for a role, such as abuse mailto:abuse@example.com",
                         ServiceCommands::contact),
                 CommandDefinition.change(
-                        "xmpp contact del", "<role>", "publishes no address for a role", ServiceCommands::noContact),
+                        "xmpp contact del",
+                        "<role>",
+                        "removes the contact addresses of a role",
+                        ServiceCommands::noContact),
                 CommandDefinition.look(
-                        "xmpp contact list", "", "lists the published addresses", CONTACTS, ServiceCommands::contacts));
+                        "xmpp contact list",
+                        "",
+                        "lists the published contact addresses",
+                        CONTACTS,
+                        ServiceCommands::contacts));
     }
 
     private boolean show(Request request) {
@@ -89,8 +99,9 @@ public final class ServiceCommands {
         Await.everywhere(cluster, settings.set(Setting.REGISTRATION, open ? true : null));
         return Done.of(
                 open
-                        ? "people may make accounts themselves"
-                        : "only administrators, granted call bridges and the console make accounts");
+                        ? "registration is enabled: anyone can create an account"
+                        : "registration is disabled: only administrators, authorized call bridges and the "
+                                + "console can create accounts");
     }
 
     private Done contact(Request request) throws ConsoleException {
@@ -116,13 +127,13 @@ public final class ServiceCommands {
     }
 
     private static String notAnAddress(String address) {
-        return "\"" + address + "\" is no address such as mailto:abuse@example.com, xmpp:help@example.com or "
+        return "\"" + address + "\" is not a URI such as mailto:abuse@example.com, xmpp:help@example.com or "
                 + "https://example.com/status; nothing was changed";
     }
 
     private Done noContact(Request request) throws ConsoleException {
         Await.everywhere(cluster, settings.set(Setting.contact(role(request)), null));
-        return Done.of("nothing is published for " + request.argument(0));
+        return Done.of("no addresses are published for " + request.argument(0));
     }
 
     private Map<String, String> contacts(Request request) {
@@ -141,7 +152,7 @@ public final class ServiceCommands {
         String role = request.argument(0);
         if (!ContactFeature.ROLES.contains(role)) {
             throw new ConsoleException(
-                    "there is no role \"" + role + "\"; known: " + String.join(", ", ContactFeature.ROLES));
+                    "unknown role \"" + role + "\"; available: " + String.join(", ", ContactFeature.ROLES));
         }
         return role;
     }

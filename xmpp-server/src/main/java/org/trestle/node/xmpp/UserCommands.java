@@ -23,7 +23,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code xmpp user …}: the people who may log in, at any node. */
+/** The {@code xmpp user} commands, which manage the cluster's user accounts. */
 public final class UserCommands {
     private static final Logger log = LoggerFactory.getLogger(UserCommands.class);
     private static final String PASSWORD_FILE = "--password-file";
@@ -42,7 +42,7 @@ public final class UserCommands {
             .with("line", Schema.NUMBER, ImportReport.LineError::line)
             .with("reason", Schema.TEXT, ImportReport.LineError::reason);
 
-    /** Lines that were left out make it a failure. */
+    /** The output of an import. It counts as a failure if any line was skipped. */
     private static final Fields<ImportReport> IMPORT = Fields.<ImportReport>of()
             .with("success", Schema.FLAG, UserCommands::whole)
             .with("added", Schema.NUMBER, ImportReport::added)
@@ -72,12 +72,12 @@ public final class UserCommands {
                 CommandDefinition.change(
                         "xmpp user add",
                         "<jid> [--password-file FILE] [--admin]",
-                        "adds a user; asks for the password when no file is given",
+                        "adds a user; prompts for the password if no file is given",
                         UserCommands::add),
                 CommandDefinition.change(
                         "xmpp user passwd",
                         "<jid> [--password-file FILE]",
-                        "gives a user another password",
+                        "changes a user's password",
                         UserCommands::passwd),
                 CommandDefinition.change(
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
@@ -85,13 +85,13 @@ public final class UserCommands {
                 CommandDefinition.change(
                         "xmpp user import",
                         "<csv-file>",
-                        "adds users from lines jid,password; those that exist stay as they are",
+                        "imports users from CSV lines of the form jid,password; existing users are not changed",
                         IMPORT,
                         (commands, request) -> commands.importAll(request, false)),
                 CommandDefinition.change(
                         "xmpp user import-passwords",
                         "<csv-file>",
-                        "as import, and gives users that exist the passwords of the file",
+                        "like import, but also sets the passwords of existing users",
                         IMPORT,
                         (commands, request) -> commands.importAll(request, true)));
     }
@@ -105,11 +105,12 @@ public final class UserCommands {
         String jid = bareJid(request.argument(0));
         if (accounts.exists(jid)) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, jid + " exists already; another password: \"xmpp user passwd " + jid + "\"");
+                    Obstacle.CONFLICT,
+                    jid + " already exists; change its password with \"xmpp user passwd " + jid + "\"");
         }
         String domain = jid.substring(jid.indexOf('@') + 1);
         if (!settings.domainNames().contains(domain)) {
-            // It may have been added on another node a moment ago.
+            // The domain may have just been added through another node.
             Freshness.await(cluster, request);
         }
         String password = request.secret(PASSWORD_FILE, "password", true);
@@ -117,7 +118,7 @@ public final class UserCommands {
         return Done.of("user " + account.jid() + " added" + (account.admin() ? " as an administrator" : ""));
     }
 
-    /** Refuses what is no account's Jid before anything else is asked for. */
+    /** Validates an account's JID, so that an invalid one is rejected before the password prompt. */
     private static String bareJid(String text) throws ConsoleException {
         try {
             return Prepared.bareJid(text);
@@ -130,7 +131,7 @@ public final class UserCommands {
         bareJid(request.argument(0));
         String password = request.secret(PASSWORD_FILE, "password", true);
         Await.everywhere(cluster, accounts.passwd(request.argument(0), password));
-        return Done.of("user " + request.argument(0) + " has another password");
+        return Done.of("password of user " + request.argument(0) + " changed");
     }
 
     private Done del(Request request) throws ConsoleException {
@@ -148,12 +149,12 @@ public final class UserCommands {
         }));
         if (report.left() > 0) {
             log.warn(
-                    "an import of users ended because its operator left: {} are added, {} left",
+                    "user import stopped because the operator disconnected: {} added, {} not processed",
                     report.added(),
                     report.left());
         }
         if (report.added() + report.updated() + report.unchanged() + report.refused() == 0) {
-            request.progress("there is no user in this file");
+            request.progress("the file contains no users");
         }
         Await.everywhere(cluster);
         return report;
@@ -182,11 +183,11 @@ public final class UserCommands {
                 .append(report.added())
                 .append(" added, ")
                 .append(report.updated())
-                .append(" with another password, ")
+                .append(" with a new password, ")
                 .append(report.unchanged())
                 .append(" unchanged, ")
                 .append(report.refused())
-                .append(" left out\n")
+                .append(" skipped\n")
                 .toString();
     }
 }

@@ -18,7 +18,7 @@ import org.trestle.node.pki.NodeKeys;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
-/** The XMPP server of this node. */
+/** Provides the console commands, health checks and life cycle of this node's XMPP server. */
 public final class XmppCapability implements Capability {
     private final XmppControl xmpp;
     private final XmppCommands commands;
@@ -57,13 +57,12 @@ public final class XmppCapability implements Capability {
     public List<Finding> findings() {
         Set<Purpose> all = Set.of(Purpose.LOGINS, Purpose.BRIDGES);
         if (!xmpp.enabled()) {
-            return List.of(
-                    new Finding(Layer.SERVICE, all, "XMPP is switched off on this node", "type \"xmpp enable\""));
+            return List.of(new Finding(Layer.SERVICE, all, "XMPP is disabled on this node", "run \"xmpp enable\""));
         }
         List<Finding> found = new ArrayList<>();
         for (Check check : checks()) {
             if (!check.success()) {
-                String[] parts = check.message().split(": (?=type )", 2);
+                String[] parts = check.message().split(": (?=run )", 2);
                 found.add(new Finding(Layer.SERVICE, all, parts[0], parts.length == 1 ? "" : parts[1]));
             }
         }
@@ -72,8 +71,8 @@ public final class XmppCapability implements Capability {
             found.add(new Finding(
                     Layer.SERVICE,
                     Set.of(),
-                    "this node takes no clients: they are sent to " + host,
-                    "type \"xmpp drain off\" when it is to take them again"));
+                    "this node accepts no clients: it redirects them to " + host,
+                    "run \"xmpp drain off\" to accept clients again"));
         }
         xmpp.objections()
                 .forEach(objection -> found.add(new Finding(Layer.CERTIFICATE, all, objection, NodeKeys.CURE)));

@@ -26,9 +26,9 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.session.ConflictPolicy;
 import org.trestle.xmpp.session.Setting;
 
-/** {@code xmpp …}: this node's XMPP server, and what all nodes share of it. */
+/** The {@code xmpp} commands that control this node's XMPP server and its cluster-wide settings. */
 public final class XmppCommands {
-    /** More sessions than there can be; nodes of every release read it as a number. */
+    /** A limit that cannot be reached. It is stored as a number so that nodes of every release can read it. */
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int CLIENT_PORT = 5222;
@@ -68,7 +68,11 @@ public final class XmppCommands {
                     Configuration::maxSessions)
             .with("STATUS", "status", Schema.TEXT, shown -> shown.serving().words());
 
-    /** @param exit 2 when somebody asked whether anybody is served here, and nobody is */
+    /**
+     * The result of {@code xmpp status}.
+     *
+     * @param exit 2 if {@code --check} was given and the node is not serving
+     */
     private record Condition(String words, @Nullable String nearlyFull, int exit) {}
 
     private static final Fields<Condition> CONDITION = Fields.<Condition>of()
@@ -107,13 +111,14 @@ public final class XmppCommands {
                 CommandDefinition.look(
                         "xmpp",
                         "",
-                        "shows the configuration and whether XMPP runs",
+                        "shows the configuration and whether XMPP is running",
                         CONFIGURATION,
                         (commands, request) -> commands.show()),
                 CommandDefinition.look(
                         "xmpp status",
                         "[--check]",
-                        "says whether XMPP runs on this node; --check: exit code 2 when nobody is served here",
+                        "shows whether XMPP is running on this node; --check: exit code 2 if it is not "
+                                + "serving clients",
                         CONDITION,
                         XmppCommands::status),
                 CommandDefinition.change(
@@ -125,49 +130,51 @@ public final class XmppCommands {
                 CommandDefinition.change(
                         "xmpp disable",
                         "",
-                        "stops XMPP on this node; it stays in the cluster",
+                        "stops XMPP on this node; the node stays in the cluster",
                         (commands, request) -> commands.disable()),
                 CommandDefinition.change(
-                        "xmpp restart",
-                        "",
-                        "stops and starts XMPP on this node",
-                        (commands, request) -> commands.restart()),
+                        "xmpp restart", "", "restarts XMPP on this node", (commands, request) -> commands.restart()),
                 CommandDefinition.change(
                         "xmpp reset",
                         "[--force]",
-                        "back to a stand-alone node: leaves the cluster, drops call bridges; keeps domains and users",
+                        "resets to a standalone node: leaves the cluster and deletes call bridges; keeps "
+                                + "domains and users",
                         XmppCommands::reset),
                 CommandDefinition.change(
                         "xmpp listen",
                         "<interface>…",
-                        "addresses or interfaces to listen on; none: as configured",
+                        "listens on these interfaces or addresses; none: as configured",
                         XmppCommands::listen),
                 CommandDefinition.change(
                         "xmpp certs",
                         "<key-file> [<crt-file>] [<crt-bundle>] [--force]",
-                        "TLS identity of this node; none: self-signed",
+                        "installs this node's TLS key and certificate; none: use a self-signed certificate",
                         XmppCommands::certs),
                 CommandDefinition.change(
                         "xmpp max_sessions",
                         "<number>",
-                        "most sessions of one user at once, or unlimited; none: as configured",
+                        "sets the maximum number of concurrent sessions per user, or unlimited; none: as "
+                                + "configured",
                         XmppCommands::maxSessions),
                 CommandDefinition.change(
                         "xmpp resource_conflict",
                         "<replace|refuse|rename>",
-                        "what a login gets whose resource is taken, on all nodes",
+                        "sets what happens when a client binds a resource that is in use, on all nodes",
                         XmppCommands::resourceConflict),
                 CommandDefinition.change(
                         "xmpp drain",
                         "<host>|off",
-                        "sends the clients of this node to another host; off: takes them again",
+                        "redirects this node's clients to another host; off: accepts clients again",
                         XmppCommands::drain),
                 CommandDefinition.change(
-                        "xmpp motd add", "<message>…", "sets the message that users get at login", XmppCommands::motd),
+                        "xmpp motd add",
+                        "<message>…",
+                        "sets the message of the day, which users receive at login",
+                        XmppCommands::motd),
                 CommandDefinition.change(
                         "xmpp motd del",
                         "",
-                        "removes the message that users get at login",
+                        "removes the message of the day",
                         (commands, request) -> commands.noMotd()));
     }
 
@@ -200,7 +207,7 @@ public final class XmppCommands {
         return checks();
     }
 
-    /** What must be right for XMPP to serve here, once it is enabled. */
+    /** Checks the prerequisites for serving XMPP on this node, assuming that it is enabled. */
     List<Check> checks() {
         List<Check> checks = new ArrayList<>();
         if (!callBridges.list().isEmpty()) {
@@ -209,7 +216,7 @@ public final class XmppCommands {
         checks.add(
                 settings.domain() != null
                         ? new Check(true, "Domain configured")
-                        : new Check(false, "Domain not configured: type \"xmpp domain <domain-name>\""));
+                        : new Check(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
         checks.add(new Check(true, "Key and certificate pair match"));
         XmppControl.Serving serving = xmpp.serving();
         checks.add(new Check(serving.running(), serving.running() ? "XMPP server enabled" : serving.words()));
@@ -236,8 +243,8 @@ public final class XmppCommands {
             Await.everywhere(cluster, callBridges.del(bridge.name()));
             request.progress("callbridge " + bridge.name() + " deleted");
         }
-        return Done.of("this node stands alone and has no call bridges"
-                + (silent ? "; it serves nobody until \"xmpp enable\"" : ""));
+        return Done.of("this node is standalone and has no call bridges"
+                + (silent ? "; it refuses XMPP connections until you run \"xmpp enable\"" : ""));
     }
 
     private Done listen(Request request) throws ConsoleException {
@@ -253,7 +260,8 @@ public final class XmppCommands {
                     + xmpp.serving().certificateFile());
         }
         if (request.arguments().size() == 1) {
-            throw new ConsoleException("something is missing; usage: xmpp certs <key-file> <crt-file> [<crt-bundle>]");
+            throw new ConsoleException(
+                    "the certificate file is missing; usage: xmpp certs <key-file> <crt-file> [<crt-bundle>]");
         }
         String domain = settings.domain();
         Identities.Found found = identities.find(request, 0, domain);
@@ -292,18 +300,18 @@ public final class XmppCommands {
         ConflictPolicy policy = ConflictPolicy.of(request.argument(0));
         if (policy == null) {
             throw new ConsoleException("\"" + request.argument(0)
-                    + "\" is none of replace (the older session ends), refuse (the newer one is"
-                    + " refused) and rename (the newer one gets another resource)");
+                    + "\" is not a policy; use replace (closes the older session), refuse (rejects the "
+                    + "newer session) or rename (assigns the newer session another resource)");
         }
         Await.everywhere(cluster, settings.set(Setting.RESOURCE_CONFLICT, policy));
-        return Done.of("a login whose resource is taken: " + policy.word());
+        return Done.of("resource conflict policy: " + policy.word());
     }
 
     private Done drain(Request request) throws ConsoleException {
         String host = request.argument(0);
         if (host.equalsIgnoreCase("off")) {
             xmpp.drain(null);
-            return Done.of("this node takes clients again");
+            return Done.of("this node accepts clients again");
         }
         NodeAddress there = Hosts.parse(host, CLIENT_PORT);
         boolean here = cluster.status().peers().stream()
@@ -311,10 +319,11 @@ public final class XmppCommands {
                         && peer.client().port() == there.port()
                         && peer.client().host().equalsIgnoreCase(there.host()));
         if (here) {
-            throw new ConsoleException(host + " is this node; name another one (\"xmpp cluster status\" lists them)");
+            throw new ConsoleException(
+                    host + " is this node; give another node's address (\"xmpp cluster status\" lists them)");
         }
         xmpp.drain(host);
-        return Done.of("clients of this node are sent to " + host + " until \"xmpp drain off\"");
+        return Done.of("this node redirects its clients to " + host + " until you run \"xmpp drain off\"");
     }
 
     private static int number(String word) throws ConsoleException {
@@ -325,7 +334,8 @@ public final class XmppCommands {
             }
         } catch (NumberFormatException notANumber) {
             throw new ConsoleException(
-                    "\"" + word + "\" is no number; usage: xmpp max_sessions <number>, unlimited or none", notANumber);
+                    "\"" + word + "\" is not a number; usage: xmpp max_sessions <number>, unlimited or none",
+                    notANumber);
         }
         throw new ConsoleException("a user needs at least 1 session, not " + word);
     }
@@ -334,7 +344,7 @@ public final class XmppCommands {
         String message = String.join(" ", request.arguments());
         if (message.length() > MOST_MOTD) {
             throw new ConsoleException(
-                    "the message has " + message.length() + " characters; " + MOST_MOTD + " are allowed");
+                    "the message has " + message.length() + " characters; the maximum is " + MOST_MOTD);
         }
         Await.everywhere(cluster, settings.set(Setting.MOTD, message));
         return Done.of("message set");

@@ -14,9 +14,9 @@ import org.trestle.node.config.Options;
 import org.trestle.turn.policy.Network;
 
 /**
- * XMPP's part of the configuration: {@code trestle.components}, {@code trestle.clients} and {@code trestle.limits}.
+ * The XMPP options: {@code trestle.components}, {@code trestle.clients} and {@code trestle.limits}.
  *
- * @param plainNetworks from where components need no TLS
+ * @param plainNetworks the networks from which components may connect without TLS
  */
 public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits limits) {
     private static final String LIMITS = "trestle.limits.";
@@ -33,12 +33,12 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
     }
 
     /**
-     * What is asked of clients.
+     * The options for client authentication.
      *
-     * @param attempts how often a login may fail
-     * @param anonymous how many may log in without an account
-     * @param authorities the PEM file of those whose certificates clients may log in with, or null
-     * @param certificateNames where Jids are looked for in such a certificate
+     * @param attempts the rate limits for failed logins
+     * @param anonymous the rate limits for anonymous logins
+     * @param authorities the PEM file of the CAs that are trusted for client certificates, or null
+     * @param certificateNames the certificate fields that are searched for JIDs
      */
     public record Clients(
             boolean plainOnLoopback,
@@ -51,7 +51,7 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
         }
     }
 
-    /** What one peer may cost; sizes in bytes. */
+    /** The resource limits for peers. Sizes are in bytes. */
     public record Limits(
             int stanza,
             int unauthenticated,

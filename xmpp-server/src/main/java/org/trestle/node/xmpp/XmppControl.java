@@ -8,19 +8,24 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.server.Elsewhere;
 import org.trestle.xmpp.server.Remaining;
 
-/** XMPP on this node, as far as commands see and change it. All methods may block; none is called on an event loop. */
+/**
+ * The interface through which commands inspect and control XMPP on this node. All methods may block and must not be
+ * called on an event loop.
+ */
 public interface XmppControl extends ServiceSwitch {
 
-    /** Opens XMPP when it is enabled, and looks after the node's certificates from then on. */
+    /** Starts XMPP if it is enabled, and keeps the node's certificates up to date from then on. */
     void begin() throws ConsoleException;
 
-    /** Ends it with the node. */
+    /** Stops XMPP because the node is shutting down. */
     void close() throws ConsoleException;
 
-    /** What was set for this node alone. */
+    /** Returns this node's local settings. */
     NodeState state();
 
-    /** Keeps and applies a new state: starts or stops serving, moves to other addresses, takes another certificate. */
+    /**
+     * Saves and applies new settings, which may start or stop XMPP, change its addresses, or replace its certificate.
+     */
     void change(NodeState after) throws ConsoleException;
 
     @Override
@@ -33,43 +38,46 @@ public interface XmppControl extends ServiceSwitch {
         change(state().withEnabled(serve));
     }
 
-    /** Notices from now on that these files are renewed, with which a domain's certificate came; none: of no files. */
+    /** Watches the source files of a domain's certificate for renewals. An empty list stops watching. */
     default void follow(String domain, List<String> files) throws ConsoleException {
         change(state().withDomainFiles(domain, files));
     }
 
-    /** Stops serving XMPP and starts again; the cluster stays. */
+    /** Restarts XMPP without affecting cluster membership. */
     void restart() throws ConsoleException;
 
     /** Drains the clients of this node, redirecting those that cannot resume to the host; null cancels the drain. */
     void drain(@Nullable String host) throws ConsoleException;
 
-    /** The host to which clients of this node are sent; null when it takes them. */
+    /** Returns the host to which clients are redirected, or null if this node accepts them. */
     @Nullable
     String drainedTo();
 
     /** Drains clients and call bridges to other nodes, a few at a time; null cancels the drain. */
     void leave(@Nullable Elsewhere elsewhere) throws ConsoleException;
 
-    /** What is left of streams. */
+    /** Returns the streams that are still open on this node. */
     Remaining remaining();
 
-    /** The most sessions of one user while {@code xmpp max_sessions} is not set. */
+    /** Returns the configured limit of sessions per user, which applies unless {@code xmpp max_sessions} is set. */
     int maxSessions();
 
-    /** What XMPP does on this node now. */
+    /** Returns the current status of XMPP on this node. */
     Serving serving();
 
-    /** Why clients refuse the certificates that they are shown, in whole sentences; empty when they do not. */
+    /**
+     * Returns the reasons, as complete sentences, why clients would reject this node's certificates; empty if there are
+     * none.
+     */
     List<String> objections();
 
     /**
-     * What XMPP does on this node now.
+     * The status of XMPP on this node.
      *
      * @param running whether its ports are open
-     * @param words for the field {@code STATUS}
+     * @param words the text of the field {@code STATUS}
      * @param listening the addresses and interfaces that it listens on
-     * @param keyFile the key in use, as the operator named it
+     * @param keyFile the name of the key in use, as the operator gave it
      */
     record Serving(
             boolean running,

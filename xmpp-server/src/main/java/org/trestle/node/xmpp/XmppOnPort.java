@@ -14,9 +14,9 @@ import org.trestle.net.port.PortService;
 import org.trestle.xmpp.stream.XmppTls;
 
 /**
- * Clients of XMPP on a shared port.
+ * Serves XMPP clients on the shared port.
  *
- * @param context how TLS is spoken on the port of clients
+ * @param context supplies the TLS context of the client port
  * @param taker {@link XmppService#adopt}
  */
 public record XmppOnPort(Supplier<SslContext> context, BiPredicate<Channel, InetSocketAddress> taker)
@@ -48,7 +48,7 @@ public record XmppOnPort(Supplier<SslContext> context, BiPredicate<Channel, Inet
         return false;
     }
 
-    /** With a stream header, perhaps after white space (RFC 6120 4.2) or a byte order mark. */
+    /** Recognizes a stream header, which may follow white space (RFC 6120 4.2) or a byte order mark. */
     @Override
     public Boolean begins(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());

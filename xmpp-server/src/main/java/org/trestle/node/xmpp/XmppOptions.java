@@ -27,7 +27,7 @@ import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.XmppTls;
 import org.trestle.xmpp.xml.XmlLimits;
 
-/** The node's options, as the XMPP server takes them. */
+/** Converts the node's configuration to the settings of the XMPP server. */
 public final class XmppOptions {
     private static final Logger log = LoggerFactory.getLogger(XmppOptions.class);
 
@@ -40,10 +40,10 @@ public final class XmppOptions {
     private final PortTls components;
 
     /**
-     * The keys may be replaced later: each handshake asks them.
+     * Creates the TLS contexts. The keys may be replaced later, because each handshake looks them up.
      *
-     * @param authorities whose certificates clients may log in with
-     * @param logins who is told of logins
+     * @param authorities the CAs that are trusted for client certificates
+     * @param logins the listener for logins
      */
     public XmppOptions(
             NodeConfig node,
@@ -63,10 +63,10 @@ public final class XmppOptions {
             this.clients =
                     new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
             this.components = new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forComponents(keys, provider));
-            log.info("TLS is spoken by {}", node.tlsProvider().words());
+            log.info("TLS provider: {}", node.tlsProvider().words());
         } catch (SSLException unusable) {
             throw new ConsoleException(
-                    "TLS cannot be spoken: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
+                    "cannot initialize TLS: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
         }
     }
 
@@ -75,7 +75,7 @@ public final class XmppOptions {
         return buffers;
     }
 
-    /** How TLS is spoken with clients. */
+    /** Returns the TLS context for clients. */
     public SslContext clientTls() {
         return clients.get();
     }

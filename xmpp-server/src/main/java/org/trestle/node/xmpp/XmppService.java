@@ -33,7 +33,10 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stream.WebStreams;
 import org.trestle.xmpp.xml.Element;
 
-/** XMPP on this node: on or off, and where. Changed by one thread at a time, which may block. */
+/**
+ * Starts, stops and drains this node's XMPP server. The methods that change its state may block, and must be called by
+ * one thread at a time.
+ */
 public final class XmppService {
     private static final Logger log = LoggerFactory.getLogger(XmppService.class);
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -50,7 +53,7 @@ public final class XmppService {
         this.opener = opener;
     }
 
-    /** The ports that it needs; none while it is disabled. */
+    /** Returns the ports that XMPP needs; none if it is disabled. */
     public static List<Ports.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
         if (!state.enabled()) {
             return List.of();
@@ -71,7 +74,7 @@ public final class XmppService {
         return part != null;
     }
 
-    /** Where XMPP listens, or would. */
+    /** Returns the addresses on which XMPP listens with these settings. */
     Listening listening(NodeState state) throws ConsoleException {
         return listening(config, state);
     }
@@ -97,14 +100,17 @@ public final class XmppService {
         stop(false);
     }
 
-    /** Hands resumable sessions over to other nodes, then stops. {@code withNode}: the node itself stops. */
+    /**
+     * Hands resumable sessions over to other nodes, then stops. {@code withNode} is true if the whole node is shutting
+     * down.
+     */
     void stop(boolean withNode) throws ConsoleException {
         XmppServer running = part;
         if (running != null) {
             try {
                 Await.done(running.handOver(), XmppServer.HANDOVER.plus(PATIENCE));
             } catch (ConsoleException stalled) {
-                log.warn("XMPP stops before its sessions were handed over: {}", stalled.getMessage());
+                log.warn("stopping XMPP before all sessions were handed over: {}", stalled.getMessage());
             }
             part = null;
             elsewhere = null;
@@ -113,18 +119,19 @@ public final class XmppService {
         }
     }
 
-    /** Sends clients to another host until this is called with null, or XMPP is stopped. */
+    /** Redirects clients to another host until this is called with null or XMPP stops. */
     void sendElsewhere(@Nullable String host) throws ConsoleException {
         XmppServer running = part;
         if (running == null) {
-            throw new ConsoleException(Obstacle.CONFLICT, "XMPP does not run on this node, so no clients are here");
+            throw new ConsoleException(
+                    Obstacle.CONFLICT, "XMPP is not running on this node, so there are no clients to redirect");
         }
         elsewhere = host;
         running.sendElsewhere(host);
         awaitPorts();
     }
 
-    /** Sends everybody to other nodes until this is called with null, also when XMPP is started meanwhile. */
+    /** Moves all streams to other nodes until this is called with null. This also applies if XMPP is started later. */
     void leave(@Nullable Elsewhere there) {
         others = there;
         XmppServer running = part;
@@ -152,39 +159,45 @@ public final class XmppService {
         return running == null ? Remaining.NOTHING : running.remaining();
     }
 
-    /** Serves a client that has come to a shared port, on its loop; false if XMPP does not run or refuses clients. */
+    /**
+     * Takes over a client connection from the shared port, on its event loop. Returns false if XMPP is not running or
+     * refuses clients.
+     */
     public boolean adopt(Channel channel, InetSocketAddress peer) {
         XmppServer running = part;
         return running != null && running.adopt(channel, peer);
     }
 
-    /** For clients that come by HTTP; null when XMPP does not run. */
+    /** Returns the entry point for WebSocket and BOSH clients, or null if XMPP is not running. */
     public @Nullable WebStreams web() {
         XmppServer running = part;
         return running == null ? null : running.web();
     }
 
-    /** Who is connected to this node. */
+    /** Returns the connections on this node. */
     public Stream<Online> online() {
         XmppServer running = part;
         return running == null ? Stream.empty() : running.online();
     }
 
-    /** The call bridges whose active connection is on this node. */
+    /** Returns the call bridges whose active connection is on this node. */
     public List<DomainJid> callBridges() {
         XmppServer running = part;
         return running == null ? List.of() : running.callBridges();
     }
 
-    /** Asks a component of this node in the name of its server; fails when XMPP does not run, or nothing is answered. */
+    /**
+     * Sends an IQ request from the server to a component on this node. Fails if XMPP is not running or the component
+     * does not reply.
+     */
     public CompletionStage<Iq> ask(DomainJid component, Element content) {
         XmppServer running = part;
         return running == null
-                ? CompletableFuture.failedFuture(new IllegalStateException("XMPP does not run on this node"))
+                ? CompletableFuture.failedFuture(new IllegalStateException("XMPP is not running on this node"))
                 : running.ask(component, content);
     }
 
-    /** For {@code xmpp}: what runs, in words. */
+    /** Returns the status that the {@code xmpp} command shows. */
     Serving serving(NodeState state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
         List<String> listening =
                 state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen();
@@ -206,21 +219,23 @@ public final class XmppService {
             return "XMPP server not running" + (why == null ? "" : ": " + why);
         }
         if (!quorum.getAsBoolean()) {
-            return "XMPP server running, but it refuses logins: this node has lost its cluster (\"xmpp cluster status\")";
+            return "XMPP server running, but it refuses logins: this node has no quorum (\"xmpp cluster " + "status\")";
         }
         if (settings.domain() == null) {
-            return "XMPP server running, but it has no domain yet: type \"xmpp domain <domain-name>\"";
+            return "XMPP server running, but it has no domain yet: run \"xmpp domain <domain-name>\"";
         }
         if (others != null) {
-            return "XMPP server running, but this node is being emptied (\"trestle node drain off\" takes people again)";
+            return "XMPP server running, but this node is draining (\"trestle node drain off\" makes it "
+                    + "accept clients again)";
         }
         String host = elsewhere;
         return host == null
                 ? "XMPP server running"
-                : "XMPP server running, but clients are sent to " + host + " (\"xmpp drain off\" takes them again)";
+                : "XMPP server running, but clients are redirected to " + host
+                        + " (\"xmpp drain off\" makes it accept clients again)";
     }
 
-    /** Null while clients are taken here. */
+    /** Returns the host to which clients are redirected, or null if this node accepts them. */
     @Nullable
     String sentTo() {
         return elsewhere;
@@ -230,6 +245,6 @@ public final class XmppService {
         return Await.part(
                 stage,
                 PATIENCE,
-                "XMPP did not start or stop within " + PATIENCE.toSeconds() + " s; type \"xmpp restart\"");
+                "XMPP did not start or stop within " + PATIENCE.toSeconds() + " s; run \"xmpp restart\"");
     }
 }

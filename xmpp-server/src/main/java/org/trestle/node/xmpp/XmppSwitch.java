@@ -16,7 +16,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.server.Elsewhere;
 import org.trestle.xmpp.server.Remaining;
 
-/** Turns XMPP on this node on and off, moves it, and gives the node other certificates. */
+/** Applies setting changes to this node's XMPP server: enabling, disabling, listen addresses and certificates. */
 public final class XmppSwitch implements XmppControl {
     private static final Logger log = LoggerFactory.getLogger(XmppSwitch.class);
 
@@ -24,7 +24,7 @@ public final class XmppSwitch implements XmppControl {
     private @Nullable Subscription shared;
     private @Nullable Subscription serving;
 
-    /** What it works with. */
+    /** The dependencies. */
     public record Parts(
             XmppConfig config,
             Cluster cluster,
@@ -59,7 +59,10 @@ public final class XmppSwitch implements XmppControl {
         parts.keys().renew(state());
     }
 
-    /** Certificates may have been renewed: reads them again, for all that shows them. Only in turn. */
+    /**
+     * Reloads the certificates of all services, in case they have been renewed. Must be called on the thread of
+     * {@link NodeChanges}.
+     */
     public void renew() {
         NodeState.Certificate newer = parts.keys().follow(state());
         parts.changes().unattended("certificate-renewal", () -> {
@@ -128,7 +131,7 @@ public final class XmppSwitch implements XmppControl {
     public void drain(@Nullable String host) throws ConsoleException {
         parts.changes().inTurn(() -> {
             parts.service().sendElsewhere(host);
-            log.info(host == null ? "clients are taken again" : "clients are sent to {}", host);
+            log.info(host == null ? "accepting clients again" : "redirecting clients to {}", host);
         });
     }
 

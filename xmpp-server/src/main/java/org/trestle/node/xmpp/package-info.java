@@ -1,6 +1,6 @@
 /**
- * XMPP in a node: its options, its start and stop, and the commands for domains, users, call bridges and what people may
- * do. Imports the server itself, accounts, and the node's settings and certificates.
+ * Runs XMPP in a node: its options, its life cycle, and the commands for domains, users, call bridges and rooms.
+ * Imports the XMPP server, accounts, and the node's settings and certificates.
  */
 @NullMarked
 package org.trestle.node.xmpp;

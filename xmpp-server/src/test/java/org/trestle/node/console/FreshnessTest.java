@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 
-/** How old it is what a node knows that has lost its cluster: since when it has heard no majority. */
+/** The age of the state of a node without a quorum is the time since its last contact with a majority. */
 final class FreshnessTest {
     private static String age(@Nullable Integer... heard) {
         NodeId self = new NodeId("1f00000000000001");
@@ -35,9 +35,9 @@ final class FreshnessTest {
 
     @Test
     void itIsAsOldAsTheLastMajority() {
-        assertEquals(", 14 s ago", age(90, 14));
-        assertEquals(", 14 s ago", age(14, null), "one of the others is enough");
-        assertEquals(", 20 s ago", age(90, 14, 20, 60), "of five two others are wanted");
+        assertEquals(", from 14 s ago", age(90, 14));
+        assertEquals(", from 14 s ago", age(14, null), "one of the others is enough");
+        assertEquals(", from 20 s ago", age(90, 14, 20, 60), "of five two others are wanted");
         assertEquals("", age(null, null));
         assertEquals("", age(null, 14, null, null));
     }

@@ -3,7 +3,7 @@ package org.trestle.node.console;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
-/** An operator who reads, and has nothing to give. */
+/** A terminal that records output and supplies no input. */
 public final class Recorded implements Terminal {
     private final StringBuilder shown = new StringBuilder();
 

@@ -32,12 +32,12 @@ final class SecretLineTest {
     @Test
     void refusesWhatMayBeAnotherSecret() {
         refuses("Grüße-1\n".getBytes(Charset.forName("windows-1252")), "is not UTF-8");
-        refuses("Grüße-1 \n".getBytes(StandardCharsets.UTF_8), "blanks before or behind");
-        refuses("\u200FGrüße-1\n".getBytes(StandardCharsets.UTF_8), "blanks before or behind");
-        refuses("Grüße-1\u00A0\n".getBytes(StandardCharsets.UTF_8), "blanks before or behind");
+        refuses("Grüße-1 \n".getBytes(StandardCharsets.UTF_8), "leading or trailing whitespace");
+        refuses("\u200FGrüße-1\n".getBytes(StandardCharsets.UTF_8), "leading or trailing whitespace");
+        refuses("Grüße-1\u00A0\n".getBytes(StandardCharsets.UTF_8), "leading or trailing whitespace");
         refuses("Password: Grüße-1".getBytes(StandardCharsets.UTF_8), "has a label");
         refuses(" \n".getBytes(StandardCharsets.UTF_8), "is empty");
-        refuses(new byte[0], "the password is empty: there is nothing in file");
+        refuses(new byte[0], "the password is empty: no text in file");
     }
 
     private static void refuses(byte[] file, String cause) {

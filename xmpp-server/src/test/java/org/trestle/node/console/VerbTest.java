@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.node.console.Usage.Parameter;
 import org.trestle.node.console.Usage.Type;
 
-/** What doors other than the console read in the description of a command. */
+/** Tests the parts of a command's description that interfaces other than the console use. */
 final class VerbTest {
     @Test
     void aUsageHasTypes() {

@@ -9,7 +9,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Questions;
 
-/** The answers of one node, and those of the others that it can ask. */
+/** Holds the RPC handlers of one node, and routes its requests to the other nodes. */
 public final class FakeQuestions implements Questions {
     private final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new HashMap<>();
     private final Map<NodeId, FakeQuestions> others;
@@ -26,7 +26,7 @@ public final class FakeQuestions implements Questions {
                 : other.answers.get(subject).apply(question);
     }
 
-    /** It answers nothing any more. */
+    /** Stops responding to all requests. */
     public void silence() {
         answers.clear();
     }

@@ -34,7 +34,9 @@ import org.trestle.cluster.sim.LocalNode;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.server.Online;
 
-/** Node "here" asks node "there"; a third one, "local", is silent, and the directory has what is on it. */
+/**
+ * Node "here" queries node "there". A third node, "local", does not respond, so its sessions come from the directory.
+ */
 final class PeopleTest {
     private static final NodeId HERE = new NodeId("00000000000000b1");
     private static final NodeId THERE = new NodeId("00000000000000b2");

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Questions;
 import org.trestle.cluster.api.Role;
 
-/** A cluster of which only the members and their questions are there. */
+/** A fake cluster that provides only its member list and RPCs. */
 public final class TestMembers {
     private TestMembers() {}
 

@@ -24,7 +24,7 @@ final class PortsTest {
                             new Ports.Port("clients", loopback, taken.getLocalPort(), "trestle.listen.client"))));
             assertEquals(
                     "port " + taken.getLocalPort()
-                            + " (clients) of 127.0.0.1 is taken by this node itself: choose a free port",
+                            + " (clients) on 127.0.0.1 is in use by this node itself: choose a free port",
                     refused.getMessage());
         }
         ProcessHandle other = ProcessHandle.current().parent().orElseThrow();
@@ -60,7 +60,7 @@ final class PortsTest {
                 ConsoleException.class,
                 () -> Ports.check(List.of(new Ports.Port("clients", elsewhere, 45222, "trestle.listen.client"))));
         assertEquals(
-                "this machine has no address 192.0.2.77: set trestle.listen.address to one that it has, or to 0.0.0.0",
+                "this host has no address 192.0.2.77: set trestle.listen.address to one of its addresses, or to 0.0.0.0",
                 refused.getMessage());
     }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.node.settings.HostedDomain.Identity;
 import org.trestle.node.settings.HostedDomain.NamedPem;
 
-/** Every version reads and writes these very bytes. */
+/** Every version must read and write exactly these bytes. */
 final class HostedDomainTest {
     private static final NamedPem KEY = new NamedPem("k\u00e9y", "K\u00e9");
     private static final NamedPem CERTIFICATE = new NamedPem("c", "C");

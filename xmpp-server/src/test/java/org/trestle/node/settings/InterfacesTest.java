@@ -17,7 +17,7 @@ final class InterfacesTest {
         assertEquals("ens4", two.named("B"));
         String refusal = assertThrows(IllegalArgumentException.class, () -> two.named("c"))
                 .getMessage();
-        assertTrue(refusal.contains("number 3") && refusal.contains("has 2: eth0, ens4"), refusal);
+        assertTrue(refusal.contains("number 3") && refusal.contains("has only 2: eth0, ens4"), refusal);
     }
 
     @Test

@@ -65,6 +65,6 @@ final class NodeStateTest {
     void saysWhichFileIsDamaged() throws IOException {
         Files.writeString(data.resolve("node.state"), "enabled = maybe");
         IOException damaged = assertThrows(IOException.class, () -> NodeState.read(data));
-        assertTrue(damaged.getMessage().startsWith(data.resolve("node.state") + " is damaged"), damaged.getMessage());
+        assertTrue(damaged.getMessage().startsWith(data.resolve("node.state") + " is corrupt"), damaged.getMessage());
     }
 }

@@ -42,7 +42,7 @@ final class SharedSettingsTest {
         assertEquals(List.of(domain), settings.domains());
     }
 
-    /** Every version reads and writes these very names and texts. */
+    /** Every version must read and write exactly these keys and values. */
     @Test
     void eachSettingIsOneRow() {
         is("motd", "Gr\u00fc\u00dfe", Setting.MOTD, "Gr\u00fc\u00dfe");
