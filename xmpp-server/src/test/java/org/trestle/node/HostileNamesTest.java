@@ -116,6 +116,6 @@ final class HostileNamesTest {
             assertTrue(run("turn", "realm", name).startsWith("FAILURE: the realm is empty"));
         }
         assertTrue(run("turn", "credentials", "issue", "x".repeat(500)).startsWith("FAILURE: the name is too long"));
-        assertTrue(run("turn", "realm", "a\u202eb").startsWith("FAILURE: the realm is empty, or has characters"));
+        assertTrue(run("turn", "realm", "a\u202eb").startsWith("FAILURE: the realm is empty or contains unprintable"));
     }
 }

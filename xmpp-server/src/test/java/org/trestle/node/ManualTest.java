@@ -34,7 +34,7 @@ final class ManualTest {
                 .filter(words -> !all.contains("\\fB" + words))
                 .toList();
         assertEquals(List.of(), missing);
-        assertTrue(all.contains("\\fBtrestle.listen.ssh = 2222\\fR\nThe console over SSH"), all);
+        assertTrue(all.contains("\\fBtrestle.listen.ssh = 2222\\fR\nThe SSH port for the console"), all);
         assertTrue(
                 all.contains("\\fBtrestle.node.client-port = null\\fR\n.TQ"),
                 "options that share what is said of them");
