@@ -3,23 +3,29 @@ package org.trestle.xmpp.feature;
 import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.jid.Jid;
 
-/** Something that people and programs let the server do, step by step (XEP-0050). Any event loop; must not block. */
+/**
+ * A command that users and programs execute on the server, in one or more steps (XEP-0050). Its methods run on any
+ * event loop and must not block.
+ */
 public interface AdHocCommand {
 
-    /** Its name for programs. */
+    /** Returns the node that identifies the command in the protocol. */
     String node();
 
-    /** Its name for people. */
+    /** Returns the human-readable name. */
     String title();
 
-    /** Whether it is shown to those who look for commands; one that is not can only explain itself. */
+    /** Returns whether service discovery lists the command. An unlisted command only explains why it is unavailable. */
     default boolean listed() {
         return true;
     }
 
-    /** Whether {@code asker}, who has been authenticated, may run it; asked again at each step. */
+    /** Returns whether the authenticated {@code asker} may execute the command. This is checked again at each step. */
     boolean permits(Jid asker);
 
-    /** The first step: a form, or the end when there is nothing to ask. A failed stage is an internal error. */
+    /**
+     * Returns the first step: a form, or the result if no input is needed. A failed stage is reported as an internal
+     * error.
+     */
     CompletionStage<AdHocStep> begin(Jid asker);
 }

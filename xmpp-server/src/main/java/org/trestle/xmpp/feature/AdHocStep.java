@@ -8,47 +8,47 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What a command says next (XEP-0050 2.4). */
+/** The next response of an ad-hoc command (XEP-0050 2.4). */
 public sealed interface AdHocStep {
 
     /** The namespace of commands and of their error conditions. */
     String COMMANDS = "http://jabber.org/protocol/commands";
 
-    /** Takes a form that was filled in. */
+    /** Processes a submitted form. */
     @FunctionalInterface
     interface Continuation {
         CompletionStage<AdHocStep> submitted(DataForm form);
     }
 
     /**
-     * The command wants a form filled in.
+     * The command requests a form to be filled in.
      *
-     * @param last whether the command is complete with it; else another step follows
+     * @param last whether submitting this form completes the command
      */
     record Question(DataForm form, boolean last, Continuation then) implements AdHocStep {}
 
     /**
-     * The command is over.
+     * The command has ended.
      *
-     * @param payload what it tells, or null
-     * @param failure in words, when it is over because it has failed; null when all went well
+     * @param payload the result, or null
+     * @param failure a description of the failure, or null on success
      */
     record Done(@Nullable Element payload, @Nullable String failure) implements AdHocStep {}
 
-    /** The step cannot be done; the form before can be filled in again. */
+    /** The step was refused. The previous form can be submitted again. */
     record Refused(StanzaError error) implements AdHocStep {}
 
-    /** Over, and all went well. */
+    /** Ends the command successfully. */
     static CompletionStage<AdHocStep> done(@Nullable DataForm result) {
         return CompletableFuture.completedFuture(new Done(result == null ? null : result.element(), null));
     }
 
-    /** A form, with which the command is complete. */
+    /** Requests the final form of the command. */
     static CompletionStage<AdHocStep> ask(DataForm form, Continuation then) {
         return CompletableFuture.completedFuture(new Question(form, true, then));
     }
 
-    /** What was filled in is not good: {@code bad-request} with {@code bad-payload}. */
+    /** Rejects the submitted values with {@code bad-request} and {@code bad-payload}. */
     static CompletionStage<AdHocStep> badPayload(String why) {
         return refused(new StanzaError(
                 StanzaError.Type.MODIFY,

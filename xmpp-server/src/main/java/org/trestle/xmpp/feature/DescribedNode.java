@@ -3,14 +3,20 @@ package org.trestle.xmpp.feature;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes of the server that can be asked what they are (XEP-0030 3.2 and 4.2). On the event loop of who asks. */
+/**
+ * Answers service discovery requests for nodes of the server (XEP-0030 3.2 and 4.2). Runs on the requester's event
+ * loop.
+ */
 public interface DescribedNode {
 
-    /** What the node is, or null when it is none of these; {@code request} tells who asks. */
+    /**
+     * Returns the information of the node, or null if this provider does not know it. {@code request} identifies the
+     * requester.
+     */
     @Nullable
     Description description(String node, IqRequest request);
 
-    /** What belongs to the node, or null when it is none of these. */
+    /** Returns the items of the node, or null if this provider does not know it. */
     @Nullable
     List<Description.Item> items(String node, IqRequest request);
 }

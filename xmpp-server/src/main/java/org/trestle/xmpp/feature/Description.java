@@ -9,23 +9,23 @@ import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What an entity, or a node of one, says of itself (XEP-0030 3.1, XEP-0128).
+ * The service discovery information of an entity or of one of its nodes (XEP-0030 3.1, XEP-0128).
  *
- * @param features namespaces, in order
- * @param forms more than features can say, each of another meaning
+ * @param features the namespaces, sorted
+ * @param forms the extended information, with a different FORM_TYPE in each form
  */
 public record Description(List<Identity> identities, Set<String> features, List<DataForm> forms) {
     public static final String INFO = "http://jabber.org/protocol/disco#info";
 
     /**
-     * What kind of thing it is; the registry of XEP-0030 has the words.
+     * An identity, with a category and type from the XEP-0030 registry.
      *
-     * @param name words for people, or null
+     * @param name a human-readable name, or null
      */
     public record Identity(
             String category, String type, @Nullable String name) {}
 
-    /** Something that belongs to an entity and can be asked in its turn (XEP-0030 4.1). */
+    /** An item of an entity, which can be queried in turn (XEP-0030 4.1). */
     public record Item(
             String jid, @Nullable String node, @Nullable String name) {}
 
@@ -35,7 +35,7 @@ public record Description(List<Identity> identities, Set<String> features, List<
         forms = List.copyOf(forms);
     }
 
-    /** As it is answered to who asks for it; {@code node}: of what, or null. */
+    /** Returns the payload of a disco#info result. {@code node} is the queried node, or null. */
     public Element query(@Nullable String node) {
         Element.Builder query = Element.of("query", INFO).attribute("node", node);
         for (Identity identity : identities) {
@@ -52,7 +52,7 @@ public record Description(List<Identity> identities, Set<String> features, List<
         return query.build();
     }
 
-    /** A description without forms. */
+    /** Creates the information without extended forms. */
     public Description(Identity identity, Collection<String> features) {
         this(List.of(identity), new TreeSet<>(features), List.of());
     }

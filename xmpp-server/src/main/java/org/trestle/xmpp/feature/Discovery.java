@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.form.DataForm;
 
 /**
- * What the server and its accounts say of themselves, put together by the features (XEP-0030). Written while features are
- * installed, read-only afterwards.
+ * The service discovery information of the server and its accounts, which the features contribute (XEP-0030). It is
+ * modified while features are installed and is read-only afterwards.
  */
 public final class Discovery {
     private final Map<Scope, Set<String>> namespaces = new EnumMap<>(Scope.class);
@@ -34,7 +34,7 @@ public final class Discovery {
         features(scope).add(namespace);
     }
 
-    /** What was announced, in order. */
+    /** Returns the announced namespaces, sorted. */
     public Set<String> features(Scope scope) {
         Set<String> announced = namespaces.get(scope);
         if (announced == null) {
@@ -43,17 +43,19 @@ public final class Discovery {
         return announced;
     }
 
-    /** Adds something that the server is. */
+    /** Adds an identity to the server. */
     public void identity(Description.Identity identity) {
         identities.add(identity);
     }
 
-    /** Adds what only some of the server's domains are; asked each time. */
+    /** Adds identities that depend on the domain. The function is called for each request. */
     public void identities(Function<String, List<Description.Identity>> ofDomain) {
         ofDomains.add(ofDomain);
     }
 
-    /** Adds a form to the description of the server (XEP-0128); asked each time, null when there is nothing to say. */
+    /**
+     * Adds a form to the server's information (XEP-0128). The supplier is called for each request, and may return null.
+     */
     public void form(Supplier<@Nullable DataForm> form) {
         forms.add(form);
     }
@@ -63,12 +65,12 @@ public final class Discovery {
         nodes.add(described);
     }
 
-    /** Adds items to the server, asked each time with the domain that somebody looks at. */
+    /** Adds items to the server. The function is called with the queried domain for each request. */
     public void items(Function<String, List<Description.Item>> belonging) {
         items.add(belonging);
     }
 
-    /** What the server is now; complete once all features are installed. */
+    /** Returns the current information of the server. It is complete once all features are installed. */
     public Description server() {
         List<DataForm> now = new ArrayList<>();
         for (Supplier<@Nullable DataForm> form : forms) {
@@ -80,7 +82,7 @@ public final class Discovery {
         return new Description(identities, features(Scope.SERVER), now);
     }
 
-    /** What the server is now as one of its domains. */
+    /** Returns the current information of one of the server's domains. */
     public Description server(String domain) {
         Description all = server();
         List<Description.Identity> here = new ArrayList<>(all.identities());
@@ -88,12 +90,12 @@ public final class Discovery {
         return new Description(here, all.features(), all.forms());
     }
 
-    /** What belongs to one of the server's domains now. */
+    /** Returns the current items of one of the server's domains. */
     public List<Description.Item> serverItems(String domain) {
         return items.stream().flatMap(each -> each.apply(domain).stream()).toList();
     }
 
-    /** The first answer that a node gives; null when none of them is meant. */
+    /** Returns the first non-null answer of a node provider, or null if none knows the node. */
     public <T> @Nullable T ask(Function<DescribedNode, @Nullable T> question) {
         for (DescribedNode node : nodes) {
             T answer = question.apply(node);

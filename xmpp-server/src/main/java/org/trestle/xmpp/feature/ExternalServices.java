@@ -5,18 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Subscription;
 
-/** Services outside of XMPP that those who are connected here may use, such as relays for media (XEP-0215). Any thread. */
+/** Services outside XMPP that connected entities may use, such as TURN relays (XEP-0215). Thread-safe. */
 public interface ExternalServices {
 
     /**
-     * A service.
+     * One external service.
      *
      * @param type {@code stun}, {@code turn} or {@code turns}
      * @param transport {@code udp} or {@code tcp}
      */
     record Service(String type, String transport, String host, int port) {}
 
-    /** Credentials for one entity, until {@code expires}; null: they have no end that is known. */
+    /** Credentials for one entity. {@code expires} is null if they have no known expiry time. */
     record Login(String username, String password, @Nullable Instant expires) {
         @Override
         public String toString() {
@@ -24,30 +24,30 @@ public interface ExternalServices {
         }
     }
 
-    /** All that can be used now, the best first. */
+    /** Returns the services that are available now, in order of preference. */
     List<Service> services();
 
-    /** Fresh credentials for all services that want some; null when none can be had now. */
+    /** Returns new credentials for all services that require them, or null if none can be issued now. */
     @Nullable
     Login login(String name);
 
-    /** Credentials by service, all made at one moment. */
+    /** Credentials for each service, all issued at the same time. */
     @FunctionalInterface
     interface Logins {
         @Nullable
         Login of(Service service);
     }
 
-    /** Fresh credentials for each service: those of {@link #login}, unless one has its own. */
+    /** Returns new credentials for each service: those of {@link #login}, unless the service has its own. */
     default Logins logins(String name) {
         Login all = login(name);
         return service -> all;
     }
 
-    /** Calls {@code changed} after services have come or gone, or want other credentials: it must not block. */
+    /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     Subscription onChange(Runnable changed);
 
-    /** There are none. */
+    /** Offers no services. */
     ExternalServices NONE = new ExternalServices() {
         @Override
         public List<Service> services() {

@@ -19,52 +19,52 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What a feature may use and hook into while it is installed. */
+/** The services and extension points that a feature can use while it is being installed. */
 public interface FeatureContext {
 
     /**
-     * Gives requests with this child to {@code handler}.
+     * Registers the handler for IQ requests with this child element.
      *
-     * @throws IllegalStateException when another feature has them already
+     * @throws IllegalStateException if another feature has already registered one
      */
     void iq(Iq.Type type, String name, String namespace, Scope scope, IqHandler handler);
 
-    /** Announces a namespace in what the server, or an account, says of itself (XEP-0030). */
+    /** Announces a namespace in the service discovery information of the server or of accounts (XEP-0030). */
     void disco(String namespace, Scope scope);
 
-    /** All that the server and its accounts say of themselves. */
+    /** Returns the service discovery information of the server and its accounts. */
     Discovery discovery();
 
-    /** Offers a command (XEP-0050). */
+    /** Registers an ad-hoc command (XEP-0050). */
     void command(AdHocCommand command);
 
-    /** All commands, in the order in which they were offered; complete once all features are installed. */
+    /** Returns all commands in registration order. The list is complete once all features are installed. */
     List<AdHocCommand> commands();
 
-    /** Lets others read rosters: the element {@code query} of {@code jabber:iq:roster} for an account. */
+    /** Provides rosters to other features, as the {@code query} element of {@code jabber:iq:roster}. */
     void rosters(Function<BareJid, Element> reader);
 
-    /** The roster of an account as an element, empty when there is none. */
+    /** Returns the roster of an account as an element, which is empty if the account has no roster. */
     Element roster(BareJid account);
 
     /**
-     * Puts an element into the stream features that clients get (RFC 6120 4.3.2). Asked for each stream, on its loop, after
-     * all features are installed; null for nothing.
+     * Adds an element to the stream features that clients receive (RFC 6120 4.3.2). The supplier is called for each
+     * stream on its event loop, and may return null.
      */
     void advertise(Stage stage, Supplier<@Nullable Element> feature);
 
-    /** Answers requests with this child from clients that have not authenticated. */
+    /** Registers the handler for IQ requests with this child element from clients that have not authenticated. */
     void stranger(String name, String namespace, StrangerHandler handler);
 
-    /** When a stream feature is offered. */
+    /** The stage of a stream at which a stream feature is offered. */
     enum Stage {
         /** Before the client has authenticated. */
         BEFORE_LOGIN,
-        /** After it has, beside the binding of a resource. */
+        /** After authentication, together with resource binding. */
         AFTER_LOGIN
     }
 
-    /** Others depend on the programs that have these accounts, see {@link StreamFeatures#isNeeded}. */
+    /** Marks accounts as belonging to services that other users depend on; see {@link StreamFeatures#isNeeded}. */
     void needs(Predicate<BareJid> accounts);
 
     /** Forbids in-band registration at these domains, because an account there carries rights. */
@@ -76,56 +76,62 @@ public interface FeatureContext {
     /** See {@link StreamFeatures#isSoonMissed}. */
     void missesSoon(Predicate<BareJid> accounts);
 
-    /** Sends this to everybody who logs in, before he hears that he has; on his loop. */
+    /** Registers stanzas to send to each client before its resource binding result. Runs on the client's event loop. */
     void welcome(Function<FullJid, List<Stanza>> words);
 
-    /** Ends with the server, when its streams have gone. */
+    /** Closes the subscription when the server stops, after its streams have ended. */
     void untilClosed(Subscription subscription);
 
-    /** The domains of components that are connected to some node, in order. */
+    /** Supplies the sorted domains of the components that are connected to any node. */
     Supplier<List<String>> components();
 
-    /** The name and version of this server. */
+    /** Returns the name and version of this server. */
     Product product();
 
-    /** The cluster, the sessions here, limits, time and meters. */
+    /** Returns the cluster, the local sessions, the limits, the timers and the meter registry. */
     FeatureSite site();
 
-    /** The stages of stanzas on their way. */
+    /** Returns the hooks into stanza routing. */
     RouteHooks route();
 
-    /** Takes stanzas that the feature makes; not to be used before the first stanza has come. */
+    /** Returns the router for stanzas that the feature generates. It must not be used during installation. */
     Switchboard switchboard();
 
     /**
-     * Makes {@code rules} decide about presence; {@code inbound} gets subscriptions and probes of those who are not accounts
-     * of this server.
+     * Installs the presence rules. {@code inbound} receives subscriptions and probes from senders that are not local
+     * accounts.
      *
-     * @throws IllegalStateException when another feature does so already
+     * @throws IllegalStateException if another feature has already installed them
      */
     void presence(PresenceRules rules, InboundPresence inbound);
 
-    /** What decides about presence; complete once all features are installed. */
+    /** Supplies the presence rules, which are available once all features are installed. */
     Supplier<PresenceRules> presence();
 
-    /** Gives elements of this name that a bound client sends, and that are no stanzas, to {@code handler} on its loop. */
+    /** Registers the handler for a non-stanza element that a bound client sends. It runs on the client's event loop. */
     void nonza(String name, String namespace, Consumer<ClientSession> handler);
 
-    /** Tells, on its loop, of each session whose available presence is in force, at first and whenever it changes. */
+    /**
+     * Registers a listener for a session's initial available presence and each later change. It runs on the session's
+     * event loop.
+     */
     void available(Consumer<ClientSession> listener);
 
     /**
-     * Gives answers that clients and components send to the server itself to {@code handler}, on their loops, when the id
-     * begins with {@code prefix} and a hyphen.
+     * Registers the handler for IQ responses to the server itself whose ID starts with {@code prefix} and a hyphen. It
+     * runs on the sender's event loop.
      */
     void answers(String prefix, Consumer<Iq> handler);
 
-    /** Gives what comes to domains of its own to this service; of several that want one the first installed has it. */
+    /**
+     * Registers a service that handles its own domains. If several services claim a domain, the first one installed
+     * gets it.
+     */
     void serve(DomainService service);
 
-    /** Asks {@code handler}, in the order of installation, to take messages that no resource can take. */
+    /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
     void unreceived(UnreceivedMessages handler);
 
-    /** What people call this program, and which release it is. */
+    /** The name and version of this program. */
     record Product(String name, String version) {}
 }

@@ -32,8 +32,8 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Gives each request to the feature that has claimed it, and answers the others (RFC 6120 8.4): {@code service-unavailable}.
- * Read-only once built.
+ * Dispatches each request to the feature that registered for it, and answers all others with
+ * {@code service-unavailable} (RFC 6120 8.4). Read-only after construction.
  */
 public final class FeatureHost implements LocalServices, StreamFeatures, FeatureContext {
 
@@ -92,7 +92,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         }
     }
 
-    /** To those who may not see its presence an account says what one that does not exist says. */
+    /** To a sender that may not see its presence, an account responds as if it did not exist. */
     @Override
     public void account(Iq iq, BareJid account, @Nullable Source asker) {
         Jid from = iq.from();
@@ -110,11 +110,11 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         return inbound.take(presence, account, sender);
     }
 
-    /** What decides about presence. */
+    /** Returns the presence rules. */
     public PresenceRules rules() {
         PresenceRules chosen = rules;
         if (chosen == null) {
-            throw new IllegalStateException("no feature decides about presence");
+            throw new IllegalStateException("no feature has installed presence rules");
         }
         return new HookedPresence(chosen, hooks, switchboard, available);
     }
@@ -229,7 +229,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         subscriptions.add(subscription);
     }
 
-    /** Ends what the features listen to. */
+    /** Closes the features' subscriptions. */
     public void close() {
         subscriptions.forEach(Subscription::close);
         subscriptions.clear();
@@ -265,7 +265,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         nonzas.put(new Nonza(name, namespace), handler);
     }
 
-    /** Gives what a client sends beside stanzas to the feature that knows it; false when none does. */
+    /** Dispatches a non-stanza element to its feature. Returns false if no feature handles it. */
     public boolean nonza(ClientSession session, Element element) {
         Consumer<ClientSession> handler = nonzas.get(new Nonza(element.name(), element.namespace()));
         if (handler != null) {
@@ -302,7 +302,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     @Override
     public void presence(PresenceRules rules, InboundPresence inbound) {
         if (this.rules != null) {
-            throw new IllegalStateException("two features decide about presence");
+            throw new IllegalStateException("two features have installed presence rules");
         }
         this.rules = rules;
         this.inbound = inbound;

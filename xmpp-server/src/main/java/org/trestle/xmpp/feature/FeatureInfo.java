@@ -1,25 +1,25 @@
 package org.trestle.xmpp.feature;
 
 /**
- * What a feature implements.
+ * A specification that a feature implements.
  *
- * @param number as people cite it, such as {@code XEP-0199}
- * @param title of that document
- * @param version of that document
- * @param state how much of it
- * @param since the first release of this program that has it
+ * @param number its usual citation, such as {@code XEP-0199}
+ * @param title its title
+ * @param version the version that the code implements
+ * @param state how much of it is implemented
+ * @param since the first release that implements it
  */
 public record FeatureInfo(String number, String title, String version, State state, String since) {
 
     /** How much of a document is implemented. */
     public enum State {
-        /** All that concerns a server. */
+        /** Everything that applies to a server. */
         COMPLETE,
-        /** A part; the feature's own documentation says which. */
+        /** Only a part, which the feature's Javadoc describes. */
         PARTIAL
     }
 
-    /** A complete one that is new in the release that is being made. */
+    /** Describes a complete implementation that is new in the upcoming release. */
     public FeatureInfo(String number, String title, String version) {
         this(number, title, version, State.COMPLETE, "0.1");
     }

@@ -12,13 +12,13 @@ import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionLimits;
 
 /**
- * The parts of this node that features stand on.
+ * The parts of this node that features depend on.
  *
- * @param cluster its tables hold what a feature keeps; what belongs to an account is kept in a table whose name begins with
- *     {@link Accounts#BELONGINGS}, so that it goes with the account, in one step. Its directory knows all sessions of an
- *     account; to unbind one, from any node, ends its stream
- * @param services outside of XMPP, which clients and components are told of
- * @param accounts who exists, and a listener for those that are deleted
+ * @param cluster its tables hold a feature's data. Data that belongs to an account goes into a table whose name starts
+ *     with {@link Accounts#BELONGINGS}, so that it is deleted atomically with the account. Its directory lists all
+ *     sessions of an account, and unbinding one from any node closes its stream
+ * @param services the external services that are announced to clients and components
+ * @param accounts looks up accounts and reports their deletion
  */
 public record FeatureSite(
         Cluster cluster,

@@ -11,8 +11,8 @@ import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Rules of presence with what features add to them: a subscription that goes no further is refused by the router, as any
- * stanza is, and who wants to know hears of sessions that are available.
+ * Decorates the presence rules with the features' hooks. A subscription that a hook rejects is refused by the router
+ * like any other stanza, and listeners are notified of available sessions.
  */
 record HookedPresence(
         PresenceRules rules, RouteHooks hooks, Switchboard switchboard, List<Consumer<ClientSession>> listeners)

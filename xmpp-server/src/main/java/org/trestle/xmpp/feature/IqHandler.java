@@ -1,6 +1,6 @@
 package org.trestle.xmpp.feature;
 
-/** Treats requests of one kind, on the event loop of the sender: must not block, and may answer later. */
+/** Handles one kind of IQ request on the sender's event loop. It must not block, and may respond later. */
 @FunctionalInterface
 public interface IqHandler {
     void handle(IqRequest request);

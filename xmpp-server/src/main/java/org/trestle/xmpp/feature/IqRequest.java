@@ -7,11 +7,11 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A request that one handler has to answer exactly once.
+ * An IQ request that its handler must answer exactly once.
  *
  * @param iq a get or a set, with both addresses
- * @param element its one child
- * @param reply brings the answer to whoever has asked
+ * @param element its only child
+ * @param reply delivers the response to the requester
  */
 public record IqRequest(Iq iq, Element element, Consumer<Stanza> reply) {
 

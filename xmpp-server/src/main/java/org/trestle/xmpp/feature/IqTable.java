@@ -13,7 +13,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Who answers which request, and the answer to those that nobody knows (RFC 6120 8.4). Read-only once filled. */
+/** Maps IQ requests to their handlers, and rejects unknown requests (RFC 6120 8.4). Read-only after installation. */
 final class IqTable {
 
     private record Key(Iq.Type type, String name, String namespace, Scope scope) {}
@@ -51,7 +51,10 @@ final class IqTable {
         }
     }
 
-    /** What somebody says next may depend on what he has changed in his account: whom he has blocked, say (RFC 6120 10.1). */
+    /**
+     * Pauses the sender until the request is answered, because its next stanzas may depend on this change to its
+     * account, such as a new block list entry (RFC 6120 10.1).
+     */
     private void inOrder(IqHandler handler, Iq iq, Element child, Source asker) {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         IqRequest request = request(iq, child, asker);
@@ -64,7 +67,7 @@ final class IqTable {
             if (asker instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
-            asker.hold(answered); // an answer from another thread releases it in a later task of this loop
+            asker.hold(answered); // A response from another thread releases the sender in a later task of this loop.
         }
     }
 

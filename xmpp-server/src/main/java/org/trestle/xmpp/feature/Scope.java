@@ -1,13 +1,13 @@
 package org.trestle.xmpp.feature;
 
-/** Whose requests a handler gets. */
+/** Selects the IQ requests that a handler receives, by their recipient and sender. */
 public enum Scope {
-    /** Those to a local domain. */
+    /** Requests to a local domain. */
     SERVER,
-    /** Those to an account, from its own resources. */
+    /** Requests to an account from its own resources. */
     ACCOUNT,
-    /** Those to an account from somebody who is subscribed to its presence. */
+    /** Requests to an account from a subscriber to its presence. */
     SUBSCRIBER,
-    /** Those to an account from anybody else, for whom it does not exist: the answer must be the same when there is none. */
+    /** Requests to an account from any other sender. The response must not reveal whether the account exists. */
     STRANGER
 }

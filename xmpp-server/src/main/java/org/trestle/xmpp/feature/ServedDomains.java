@@ -8,7 +8,7 @@ import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** The domains that features serve. Read-only once filled. */
+/** The domains that features serve. Read-only after installation. */
 final class ServedDomains implements DomainService {
     private final List<DomainService> services = new ArrayList<>();
 

@@ -5,15 +5,18 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Answers a client that has not authenticated, on the stream's event loop: must not block, and may answer later. */
+/**
+ * Answers IQ requests from a client that has not authenticated. It runs on the stream's event loop, must not block, and
+ * may respond later.
+ */
 @FunctionalInterface
 public interface StrangerHandler {
 
     /**
-     * Makes the answer.
+     * Returns the response.
      *
-     * @param domain a local one, which the client has asked for
-     * @param peer the client's address, for limits
+     * @param domain the local domain that the client has requested
+     * @param peer the client's address, for rate limits
      */
     CompletionStage<Stanza> ask(String domain, Iq request, InetAddress peer);
 }

@@ -20,7 +20,10 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What features offer on a stream, before and after login, and to those who have not logged in; who is needed. Read-only once filled. */
+/**
+ * Collects what features contribute to streams: stream features, pre-authentication requests, stanzas sent at login,
+ * and the accounts that get special treatment. Read-only after installation.
+ */
 final class StreamOffers implements StreamFeatures {
     private final Map<String, StrangerHandler> strangers = new HashMap<>();
     private final Map<Stage, List<Supplier<@Nullable Element>>> advertised = new EnumMap<>(Stage.class);

@@ -324,7 +324,7 @@ final class AdminTest {
     @Test
     void aPasswordCannotBeRead() throws Exception {
         Element error = admin.refused(Iq.Type.SET, SERVER, execute("get-user-password"), Condition.NOT_ALLOWED);
-        assertTrue(error.toString().contains("nobody can read a password"));
+        assertTrue(error.toString().contains("passwords cannot be read"));
     }
 
     @ParameterizedTest

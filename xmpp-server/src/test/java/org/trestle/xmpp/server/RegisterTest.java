@@ -91,7 +91,7 @@ final class RegisterTest {
         Element shown = asks.get(SERVER, query(""));
         assertNotNull(shown.child("registered", "jabber:iq:register"));
         assertEquals("alice", shown.children().get(1).text());
-        assertEquals("", shown.children().get(2).text(), "nobody can read a password");
+        assertEquals("", shown.children().get(2).text(), "passwords cannot be read");
     }
 
     @Test

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.adhoc;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What somebody wants to do with a command (XEP-0050 4.1). */
+/** The action that a requester takes on a command (XEP-0050 4.1). */
 enum Action {
     EXECUTE,
     CANCEL,
@@ -11,7 +11,7 @@ enum Action {
     NEXT,
     COMPLETE;
 
-    /** Null when there is no such action; {@link #EXECUTE} when none is named. */
+    /** Returns null for an unknown action, and {@link #EXECUTE} if none is given. */
     static @Nullable Action of(@Nullable String word) {
         if (word == null) {
             return EXECUTE;

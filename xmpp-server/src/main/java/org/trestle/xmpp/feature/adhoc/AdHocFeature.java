@@ -22,8 +22,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * XEP-0050 for the server: everybody sees, and can find by XEP-0030, the commands that they may run. A run lives on the
- * node of who runs it, for a bounded time.
+ * Implements XEP-0050 for the server. Requesters can discover (XEP-0030) only the commands that they may execute. A
+ * command session is kept on the requester's node for a limited time.
  */
 public final class AdHocFeature implements Feature {
 
@@ -63,7 +63,7 @@ public final class AdHocFeature implements Feature {
         return commands;
     }
 
-    /** The node that lists the commands, and a node for each (XEP-0050 2.1 to 2.3). */
+    /** Provides the node that lists the commands, and one node for each command (XEP-0050 2.1 to 2.3). */
     private record Nodes(FeatureContext context) implements DescribedNode {
         @Override
         public @Nullable Description description(String node, IqRequest request) {

@@ -5,13 +5,14 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** The errors of XEP-0050 4.4 that have a condition of their own. */
+/** The errors of XEP-0050 4.4 that have an application-specific condition. */
 enum CommandError {
     MALFORMED_ACTION(Condition.BAD_REQUEST, "malformed-action", "there is no such action"),
     BAD_ACTION(Condition.BAD_REQUEST, "bad-action", "this action cannot be taken now"),
-    BAD_PAYLOAD(Condition.BAD_REQUEST, "bad-payload", "a form of type submit is wanted"),
+    BAD_PAYLOAD(Condition.BAD_REQUEST, "bad-payload", "a form of type submit is required"),
     BAD_SESSIONID(Condition.BAD_REQUEST, "bad-sessionid", "there is no such session of this command"),
-    SESSION_EXPIRED(Condition.NOT_ALLOWED, "session-expired", "this session is over; begin again");
+    SESSION_EXPIRED(
+            Condition.NOT_ALLOWED, "session-expired", "this command session has expired; start the command again");
 
     private final Condition condition;
     private final String application;

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** One request for a command: finds or begins its session, takes the step, and answers (XEP-0050 2.4). */
+/** Handles one request for a command: it finds or opens the session, executes the step, and responds (XEP-0050 2.4). */
 record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocCommand command) {
     private static final Logger LOG = LoggerFactory.getLogger(CommandRun.class);
 
@@ -43,7 +43,7 @@ record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocC
         CommandSession session = sessions.open(asker, command);
         if (session == null) {
             request.refuse(StanzaError.of(
-                    Condition.RESOURCE_CONSTRAINT, "too many commands are under way on this node; try again later"));
+                    Condition.RESOURCE_CONSTRAINT, "too many commands are in progress on this node; try again later"));
         } else if (session.take()) {
             follow(session, command.begin(asker));
         }
@@ -54,7 +54,7 @@ record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocC
         if (session == null) {
             refuse(sessions.wasIssued(id) ? CommandError.SESSION_EXPIRED : CommandError.BAD_SESSIONID);
         } else if (!session.take()) {
-            request.refuse(StanzaError.of(Condition.UNEXPECTED_REQUEST, "the step before is still under way"));
+            request.refuse(StanzaError.of(Condition.UNEXPECTED_REQUEST, "the previous step is still in progress"));
         } else {
             Question current = session.current();
             if (action == Action.CANCEL || (action != Action.PREV && isCancelled())) {
@@ -75,7 +75,9 @@ record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocC
         }
     }
 
-    /** A form may say it itself (XEP-0004 3.1): nothing in it is meant, whatever the action is. */
+    /**
+     * A form of type cancel (XEP-0004 3.1) cancels the command regardless of the action, and its values are ignored.
+     */
     private boolean isCancelled() {
         Element x = request.element().child("x", DataForm.NAMESPACE);
         return x != null && "cancel".equals(x.attribute("type"));
@@ -92,7 +94,7 @@ record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocC
         }
     }
 
-    /** A failure of ours ends the session: what became of the step is not known. */
+    /** An internal error ends the session, because the outcome of the step is unknown. */
     private void follow(CommandSession session, CompletionStage<AdHocStep> step) {
         step.whenComplete((next, failed) -> {
             if (failed != null) {
@@ -118,7 +120,7 @@ record CommandRun(CommandSessions sessions, IqRequest request, Jid asker, AdHocC
     private void ask(CommandSession session) {
         Question question = session.current();
         if (question == null) {
-            throw new IllegalStateException("a session without a question asks nothing");
+            throw new IllegalStateException("the command session has no pending form");
         }
         Action forward = question.last() ? Action.COMPLETE : Action.NEXT;
         List<Action> allowed = session.hasPrevious() ? List.of(Action.PREV, forward) : List.of(forward);

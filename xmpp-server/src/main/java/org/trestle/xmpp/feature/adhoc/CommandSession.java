@@ -8,7 +8,7 @@ import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep.Question;
 import org.trestle.xmpp.jid.Jid;
 
-/** One run of a command by one address. Its steps are taken by one thread at a time, whoever has {@link #take}n it. */
+/** One execution of a command by one JID. Only the thread that has called {@link #take} may execute a step. */
 final class CommandSession {
     final String id;
     final Jid asker;
@@ -24,7 +24,7 @@ final class CommandSession {
         this.touched = now;
     }
 
-    /** Begins a step; false while another one is under way. */
+    /** Starts a step. Returns false if another step is in progress. */
     boolean take() {
         return taken.compareAndSet(false, true);
     }
@@ -34,7 +34,7 @@ final class CommandSession {
         taken.set(false);
     }
 
-    /** Monotonic, of the last step. */
+    /** Returns the monotonic time of the last step. */
     long touched() {
         return touched;
     }

@@ -14,15 +14,15 @@ import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.FeatureSite;
 import org.trestle.xmpp.jid.Jid;
 
-/** The runs of commands that wait for their next step. Any thread. */
+/** The command sessions that are waiting for their next step. Thread-safe. */
 final class CommandSessions {
-    /** How long a run waits for its next step. */
+    /** How long a session waits for its next step. */
     static final Duration LIFE = Duration.ofMinutes(10);
 
-    /** Runs of one address at once; the oldest ends for a new one. */
+    /** The maximum number of sessions per JID. A new session evicts the oldest. */
     static final int PER_ASKER = 16;
 
-    /** Runs on one node at once; more are refused. */
+    /** The maximum number of sessions on one node. Further ones are refused. */
     static final int LIMIT = 2_000;
 
     private static final int RANDOM_BYTES = 12;
@@ -38,7 +38,7 @@ final class CommandSessions {
         this.full = site.registry().counter("xmpp.commands.refused", "why", "limit");
     }
 
-    /** A new run; null when there is no room. */
+    /** Opens a session, or returns null if the node's limit is reached. */
     @Nullable
     CommandSession open(Jid asker, AdHocCommand command) {
         List<CommandSession> own = open.values().stream()
@@ -63,7 +63,7 @@ final class CommandSessions {
         return session;
     }
 
-    /** The run with this id, when it is this one's and its time is not over. */
+    /** Returns the session with this ID if it belongs to the requester and the command and has not expired. */
     @Nullable
     CommandSession find(String id, Jid asker, AdHocCommand command) {
         CommandSession session = open.get(id);
@@ -74,7 +74,7 @@ final class CommandSessions {
         return session != null && session.asker.equals(asker) && session.command == command ? session : null;
     }
 
-    /** Whether this looks like an id that was given to somebody before. */
+    /** Returns whether the ID looks like one that this node issued earlier. */
     boolean wasIssued(String id) {
         int dash = id.indexOf('-');
         if (dash < 1 || dash > 18 || id.length() != dash + 1 + 2 * RANDOM_BYTES || open.containsKey(id)) {

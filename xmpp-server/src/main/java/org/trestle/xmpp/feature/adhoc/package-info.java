@@ -1,4 +1,4 @@
-/** XEP-0050: runs the commands of all features, and remembers who is at which step of which. Imports the feature port. */
+/** Implements XEP-0050: it executes the ad-hoc commands of all features and tracks their sessions. */
 @NullMarked
 package org.trestle.xmpp.feature.adhoc;
 

@@ -23,12 +23,15 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** XEP-0133 4.1 to 4.7: accounts and their sessions. */
+/** The commands for accounts and their sessions (XEP-0133 4.1 to 4.7). */
 final class AccountCommands {
-    /** The moment at which a guest's account ends: a moment (XEP-0082), or seconds from now. None: it stays. */
+    /**
+     * The field for a guest account's expiry time, as an XEP-0082 timestamp or in seconds from now. Without it, the
+     * account is permanent.
+     */
     static final String EXPIRY = "x-expiry";
 
-    /** The longest life of a guest. */
+    /** The maximum lifetime of a guest account. */
     static final Duration LONGEST = Duration.ofDays(366);
 
     private final FeatureSite site;
@@ -48,7 +51,7 @@ final class AccountCommands {
                         managers,
                         asker -> Asked.accounts(
                                 "Deleting Users",
-                                "These accounts and all that is theirs will be gone.",
+                                "These accounts and all their data will be deleted.",
                                 jid -> others(asker, jid, site.accounts()::del))),
                 new AdminCommand(
                         "disable-user",
@@ -72,7 +75,7 @@ final class AccountCommands {
                         managers,
                         asker -> Asked.accounts(
                                 "Ending Sessions",
-                                "All sessions of these accounts end; of a full address, that one.",
+                                "All sessions of these accounts will end. For a full JID, only that session ends.",
                                 this::end)),
                 new AdminCommand("change-user-password", "Change User Password", managers, asker -> password()),
                 new AdminCommand(
@@ -82,23 +85,23 @@ final class AccountCommands {
                         managers,
                         asker -> AdHocStep.refused(StanzaError.of(
                                 Condition.NOT_ALLOWED,
-                                "nobody can read a password: this server keeps keys that were derived from it; "
-                                        + "give the account another one with change-user-password"))));
+                                "passwords cannot be read because this server stores only keys derived from them; "
+                                        + "set a new one with change-user-password"))));
     }
 
-    /** Nobody shuts the door behind himself: the last administrator could not come back. */
+    /** Refuses to act on the requester's own account, so that the last administrator cannot be locked out. */
     private static CompletionStage<Void> others(Jid asker, String jid, Function<String, CompletionStage<Void>> work) {
         Jid account = Jid.parse(jid);
         return account != null && account.bare().equals(asker.bare())
                 ? CompletableFuture.failedFuture(
-                        new AccountException("this is your own account; let another administrator do it"))
+                        new AccountException("this is your own account; ask another administrator to do this"))
                 : work.apply(jid);
     }
 
     private CompletionStage<AdHocStep> add() {
         return Asked.form(
                 "Adding a User",
-                "An account with an expiry is a guest's: it and all that is its will be gone at that moment.",
+                "An account with an expiry time is a guest account. It is deleted with all its data " + "at that time.",
                 List.of(
                         Field.of(Kind.JID_SINGLE, "accountjid", "The address of the account")
                                 .must(),
@@ -107,7 +110,7 @@ final class AccountCommands {
                         Field.of(
                                 Kind.TEXT_SINGLE,
                                 EXPIRY,
-                                "For a guest: when the account ends, as 2030-01-31T12:00:00Z or in seconds from now")),
+                                "For a guest: the expiry time, as 2030-01-31T12:00:00Z or in seconds from now")),
                 this::added);
     }
 
@@ -118,14 +121,15 @@ final class AccountCommands {
         String expiry = form.value(EXPIRY);
         Instant until = expiry == null ? null : moment(expiry);
         if (jid == null) {
-            return AdHocStep.badPayload("accountjid is no address of an account, such as user@example.com");
+            return AdHocStep.badPayload("accountjid must be a bare JID, such as user@example.com");
         }
         if (again != null && !again.equals(password)) {
             return AdHocStep.badPayload("the two passwords differ");
         }
         if (expiry != null && until == null) {
-            return AdHocStep.badPayload(EXPIRY + " is neither a moment to come, such as 2030-01-31T12:00:00Z, "
-                    + "nor a number of seconds; at most " + LONGEST.toDays() + " days from now");
+            return AdHocStep.badPayload(
+                    EXPIRY + " must be a future time, such as 2030-01-31T12:00:00Z, or a number of seconds, at most "
+                            + LONGEST.toDays() + " days from now");
         }
         if (site.accounts().exists(jid)) {
             return AdHocStep.refused(StanzaError.of(Condition.CONFLICT, "the account exists already"));
@@ -203,7 +207,7 @@ final class AccountCommands {
                     String jid = Asked.account(form.value("accountjid"));
                     String password = Objects.requireNonNullElse(form.value("password"), "");
                     return jid == null
-                            ? AdHocStep.badPayload("accountjid is no address of an account")
+                            ? AdHocStep.badPayload("accountjid must be a bare JID")
                             : Asked.reported(
                                     site.accounts().passwd(jid, password).thenCompose(done -> AdHocStep.done(null)));
                 });

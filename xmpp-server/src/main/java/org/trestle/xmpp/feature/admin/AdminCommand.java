@@ -10,8 +10,8 @@ import org.trestle.xmpp.jid.Jid;
 /**
  * One command of XEP-0133.
  *
- * @param name what its node has after the number sign
- * @param listed whether it is offered; one that is not explains why it cannot be run
+ * @param name the part of its node after the number sign
+ * @param listed whether discovery lists it; an unlisted command explains why it is unavailable
  */
 record AdminCommand(
         String name,
@@ -21,7 +21,7 @@ record AdminCommand(
         Function<Jid, CompletionStage<AdHocStep>> first)
         implements AdHocCommand {
 
-    /** What the nodes of the commands begin with, and what their forms mean. */
+    /** The prefix of the commands' nodes, and the FORM_TYPE of their forms. */
     static final String ADMIN = "http://jabber.org/protocol/admin";
 
     AdminCommand(String name, String title, Predicate<Jid> permitted, Function<Jid, CompletionStage<AdHocStep>> first) {

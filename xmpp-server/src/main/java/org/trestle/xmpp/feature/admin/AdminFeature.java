@@ -6,8 +6,9 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureSite;
 
 /**
- * XEP-0133 for administrators, and for call bridges that were granted it: all of its commands but those for the whole
- * server's life and lists of who is blocked, which say where the same is done, and the retracted one that reads passwords.
+ * Implements XEP-0133 for administrators and for call bridges that have been granted it. The commands to restart or
+ * shut down the service and to edit server-wide block lists only name an alternative, and the retracted command that
+ * reads passwords is refused.
  */
 public final class AdminFeature implements Feature {
 

@@ -14,9 +14,12 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Writes to all who are online, on any node: a headline of their domain, so that nobody's is stored (RFC 6121 5.2.2). */
+/**
+ * Sends an announcement to all online users on all nodes. It is a headline from the user's domain, so it is never
+ * stored offline (RFC 6121 5.2.2).
+ */
 final class Announcer {
-    /** Receivers in one turn of an event loop, so that the others on it wait for no more than these. */
+    /** The number of recipients per event loop task, which bounds the delay for other connections on that loop. */
     static final int TURN = 100;
 
     private final FeatureContext context;
@@ -27,7 +30,7 @@ final class Announcer {
         this.site = context.site();
     }
 
-    /** Completes with the number of accounts when all have been written to. */
+    /** Completes with the number of accounts once the message has been routed to all of them. */
     CompletionStage<Integer> announce(String text) {
         return CompletableFuture.supplyAsync(() -> site.accounts().list().stream()
                         .map(Account::jid)

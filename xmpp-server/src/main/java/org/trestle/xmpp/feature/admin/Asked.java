@@ -17,21 +17,21 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** The forms of XEP-0133, and what goes wrong with them. */
+/** Builds and validates the forms of XEP-0133, and maps failures to stanza errors. */
 final class Asked {
-    /** The most accounts of one command. */
+    /** The maximum number of accounts in one command. */
     static final int MOST_JIDS = 1_000;
 
     private Asked() {}
 
-    /** Asks; goes on when all that is required is there. */
+    /** Requests a form, and continues when all required fields have been submitted. */
     static CompletionStage<AdHocStep> form(
             String title, String instructions, List<Field> fields, AdHocStep.Continuation then) {
         DataForm form = DataForm.of(DataForm.Type.FORM, AdminCommand.ADMIN, title, instructions, fields);
         return AdHocStep.ask(form, submitted -> {
             String meaning = submitted.formType();
             if (meaning != null && !meaning.equals(AdminCommand.ADMIN)) {
-                return AdHocStep.badPayload("the form is not one of " + AdminCommand.ADMIN);
+                return AdHocStep.badPayload("the FORM_TYPE must be " + AdminCommand.ADMIN);
             }
             for (Field field : fields) {
                 if (field.required() && submitted.value(field.var()) == null) {
@@ -42,7 +42,7 @@ final class Asked {
         });
     }
 
-    /** Asks for accounts, and does something to each of them. */
+    /** Requests a list of accounts, and applies {@code work} to each. */
     static CompletionStage<AdHocStep> accounts(
             String title, String instructions, Function<String, CompletionStage<Void>> work) {
         Field field = Field.of(Field.Kind.JID_MULTI, "accountjids", "The addresses of the accounts")
@@ -56,7 +56,7 @@ final class Asked {
         }
         for (String jid : jids) {
             if (Jid.parse(jid) == null) {
-                return AdHocStep.badPayload("\"" + shortened(jid) + "\" is no address");
+                return AdHocStep.badPayload("\"" + shortened(jid) + "\" is not a JID");
             }
         }
         CompletionStage<Integer> all = CompletableFuture.completedFuture(0);
@@ -66,12 +66,12 @@ final class Asked {
         return reported(all.thenCompose(count -> AdHocStep.done(null)));
     }
 
-    /** The bare Jid of an account in canonical form; null when the text is none. */
+    /** Returns the canonical bare JID, or null if the text is not a bare JID. */
     static @Nullable String account(@Nullable String text) {
         return text != null && Jid.parse(text) instanceof BareJid jid ? jid.toString() : null;
     }
 
-    /** What went wrong in words, when it is not our fault. */
+    /** Converts failures other than internal errors into a refusal with a description. */
     static CompletionStage<AdHocStep> reported(CompletionStage<AdHocStep> step) {
         return step.exceptionallyCompose(failed -> {
             Throwable cause = Failures.cause(failed);

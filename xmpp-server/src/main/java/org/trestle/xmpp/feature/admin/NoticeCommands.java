@@ -11,9 +11,9 @@ import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Setting;
 
-/** XEP-0133 4.23 to 4.28: what is said to all users, now, at each login, and at the first one. */
+/** The commands for announcements, the message of the day and the welcome message (XEP-0133 4.23 to 4.28). */
 final class NoticeCommands {
-    /** The most characters of a text. */
+    /** The maximum length of a text in characters. */
     private static final int MOST = 2_000;
 
     private final Tables tables;

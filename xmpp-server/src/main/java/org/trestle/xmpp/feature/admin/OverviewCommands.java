@@ -19,11 +19,11 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * XEP-0133 4.13 to 4.22: how many there are, and who. Online is who has a session on some node; active, who has one that
- * is available; idle, who is online and has none. Counted away from the event loops.
+ * The commands that count and list users (XEP-0133 4.13 to 4.22). An online user has a session on any node, an active
+ * user has an available session, and an idle user is online but not active. The counting does not run on an event loop.
  */
 final class OverviewCommands {
-    /** The most addresses in one answer. */
+    /** The maximum number of JIDs in one response. */
     static final int LIMIT = 5_000;
 
     private static final List<String> CHOICES = List.of("25", "50", "75", "100", "150", "200", "none");
@@ -89,10 +89,10 @@ final class OverviewCommands {
                 .from(CHOICES.stream()
                         .map(choice -> new Field.Option(choice, choice))
                         .toList());
-        return Asked.form("List of " + title, "Choose how many are wanted at the most.", List.of(most), form -> {
+        return Asked.form("List of " + title, "Choose the maximum number of results.", List.of(most), form -> {
             Integer wanted = wanted(form.value("max_items"));
             return wanted == null
-                    ? AdHocStep.badPayload("max_items is none, or a number from 1 on")
+                    ? AdHocStep.badPayload("max_items must be none or a positive number")
                     : CompletableFuture.supplyAsync(() -> those(which)
                                     .map(Account::jid)
                                     .limit(Math.min(wanted, LIMIT + 1))

@@ -6,17 +6,23 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** Who may do what. Asked anew for each step, so that what is taken away is gone at once, on every node. */
+/**
+ * Decides who may execute administrative commands. It is consulted at each step, so a revoked right takes effect
+ * immediately on every node.
+ */
 record Rights(FeatureSite site) {
 
-    /** Accounts that administer, from their own sessions. */
+    /** Returns whether the requester is an administrator's account or one of its sessions. */
     boolean administrator(Jid asker) {
         return (asker instanceof FullJid || asker instanceof BareJid)
                 && site.domains().test(asker.domain())
                 && site.accounts().isAdmin(asker.bare().toString());
     }
 
-    /** Administrators, and call bridges that were granted it; not those who are behind a call bridge. */
+    /**
+     * Returns whether the requester is an administrator or a call bridge with the grant. Addresses behind a call bridge
+     * do not qualify.
+     */
     boolean manager(Jid asker) {
         return administrator(asker) || grantedCallBridge(asker);
     }

@@ -14,8 +14,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * XEP-0133 4.29: who administers; for administrators only, so that a call bridge cannot make itself one. The commands that
- * are not offered say where the same is done.
+ * The command that edits the list of administrators (XEP-0133 4.29). Only administrators may execute it, so that a call
+ * bridge cannot promote itself. The unsupported commands name an alternative.
  */
 final class ServerCommands {
     private final FeatureSite site;
@@ -29,10 +29,11 @@ final class ServerCommands {
     List<AdminCommand> all() {
         List<AdminCommand> commands = new ArrayList<>();
         commands.add(new AdminCommand("edit-admin", "Edit Admin List", rights::administrator, asker -> admins()));
-        String console = "a node is stopped and started where it runs, one after the other, so that the cluster stays";
+        String console =
+                "stop and start each node on its own host, one at a time, so that the cluster stays " + "available";
         commands.add(absent("restart", "Restart Service", console));
         commands.add(absent("shutdown", "Shut Down Service", console));
-        String block = "nobody is blocked for all users; each user can block with XEP-0191";
+        String block = "there is no server-wide block list; each user can block addresses with XEP-0191";
         commands.add(absent("edit-blacklist", "Edit Blacklist", block));
         commands.add(absent("edit-whitelist", "Edit Whitelist", block));
         return commands;
@@ -60,7 +61,7 @@ final class ServerCommands {
                     "adminjids", Field.Kind.JID_MULTI, "The addresses of the administrators", true, now, List.of());
             return Asked.form(
                     "Editing the Administrators",
-                    "Who is not in this list administers no longer.",
+                    "Accounts that are not in this list lose their administrator rights.",
                     List.of(field),
                     form -> changed(form.values("adminjids")));
         });

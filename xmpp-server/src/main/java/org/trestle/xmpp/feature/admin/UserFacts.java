@@ -24,7 +24,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0133 4.8 to 4.10: the roster of an account, its last login, and what can be said of its sessions. */
+/** The commands that show a user's roster, last login and sessions (XEP-0133 4.8 to 4.10). */
 final class UserFacts {
     private final FeatureContext context;
     private final FeatureSite site;
@@ -54,10 +54,10 @@ final class UserFacts {
         Field account = Field.of(
                         several ? Field.Kind.JID_MULTI : Field.Kind.JID_SINGLE, var, "The address of the account")
                 .must();
-        return Asked.form("About a User", "Whose?", List.of(account), form -> {
+        return Asked.form("About a User", "Enter the address of the account.", List.of(account), form -> {
             String jid = Asked.account(form.value(var));
             if (jid == null || form.values(var).size() > 1) {
-                return AdHocStep.badPayload("one address of an account is wanted");
+                return AdHocStep.badPayload("exactly one bare JID is required");
             }
             if (!site.accounts().exists(jid)) {
                 return AdHocStep.refused(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is no account " + jid));
@@ -104,7 +104,7 @@ final class UserFacts {
                 List.of(Integer.toString(context.roster(account).children().size()))));
         fields.add(Field.result("onlineresources", resources));
         if (!addresses.isEmpty()) {
-            // Other nodes know the addresses of their own connections only.
+            // The IP addresses of connections to other nodes are not known here.
             fields.add(Field.result("ipaddresses", List.copyOf(addresses)));
         }
         return DataForm.result(AdminCommand.ADMIN, fields).element();

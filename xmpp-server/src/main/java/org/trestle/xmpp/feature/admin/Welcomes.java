@@ -14,8 +14,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Welcomes an account when its first session is available for the first time. That no login of it is known makes it the
- * first; two within the first seconds may both be welcomed.
+ * Sends the welcome message when an account's first session becomes available. A session counts as the first if no
+ * earlier login is recorded, so two logins within the first seconds may both receive it.
  */
 final class Welcomes implements Directory.Listener {
     private final FeatureContext context;

@@ -1,4 +1,4 @@
-/** XEP-0133: what administrators, and call bridges that were granted it, do with accounts. Imports the feature port. */
+/** Implements XEP-0133: account administration for administrators and for call bridges that have been granted it. */
 @NullMarked
 package org.trestle.xmpp.feature.admin;
 

@@ -11,17 +11,17 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Whom an account blocks, as one row of the replicated table: a Jid a line.
+ * The JIDs that an account blocks, stored as one replicated row with one JID per line.
  *
  * @param jids in the order in which they were blocked
- * @param hasDomains whether one of them is a domain, so that most questions need not ask for domains
- * @param version of the row; {@link Change#ABSENT} when there is none
+ * @param hasDomains whether any of them is a domain, which lets most checks skip the domain lookup
+ * @param version the version of the row, or {@link Change#ABSENT} if there is none
  */
 record BlockList(Set<Jid> jids, boolean hasDomains, long version) {
-    /** Addresses that one account may block. */
+    /** The maximum number of JIDs that one account may block. */
     static final int MOST = 1_000;
 
-    /** The most bytes of a list: addresses can be long. */
+    /** The maximum size of a list in bytes, because JIDs can be long. */
     static final int MOST_BYTES = 128 * 1024;
 
     static final BlockList EMPTY = new BlockList(Set.of(), false, Change.ABSENT);
@@ -65,7 +65,7 @@ record BlockList(Set<Jid> jids, boolean hasDomains, long version) {
         return of(all, version);
     }
 
-    /** Without these; without any when there are none. */
+    /** Returns the list without the given JIDs. An empty set removes all JIDs. */
     BlockList without(Set<Jid> less) {
         if (less.isEmpty()) {
             return of(Set.of(), version);
@@ -79,7 +79,7 @@ record BlockList(Set<Jid> jids, boolean hasDomains, long version) {
         return rest;
     }
 
-    /** XEP-0191 5: the address itself, its account, or its domain. */
+    /** Matches the full JID, its bare JID or its domain (XEP-0191 5). */
     boolean blocks(Jid jid) {
         return jids.contains(jid)
                 || (jid.resource() != null && jids.contains(jid.bare()))

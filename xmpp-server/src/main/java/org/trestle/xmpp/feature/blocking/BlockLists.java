@@ -19,11 +19,11 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The lists of all accounts that block somebody, as this node knows them: read for every stanza, so a server on which
- * nobody blocks looks at one counter, and an account that blocks nobody costs two look-ups where others do.
+ * This node's cache of all non-empty block lists. It is consulted for every stanza, so it is cheap: one counter check
+ * if no account blocks anyone, and otherwise two lookups for accounts without a list.
  */
 final class BlockLists implements RouteHooks.Screen {
-    /** Keys are bare Jids. */
+    /** The keys are bare JIDs. */
     static final String TABLE = Accounts.BELONGINGS + "blocking";
 
     private static final RouteHooks.Refusal SILENT = new RouteHooks.Refusal(null);
@@ -42,7 +42,7 @@ final class BlockLists implements RouteHooks.Screen {
         this.tables = tables;
     }
 
-    /** Follows the table; {@code changed} hears of each change, with the row before and after. */
+    /** Watches the table, and calls {@code changed} for each change with the old and the new row. */
     Subscription follow(BiConsumer<@Nullable Row, @Nullable Row> changed) {
         Subscription subscription = tables.watch(TABLE, (before, after) -> {
             refresh(after == null ? before : after);
@@ -52,7 +52,7 @@ final class BlockLists implements RouteHooks.Screen {
         return subscription;
     }
 
-    /** Takes what the table says now: reads and events may come in any order. */
+    /** Reloads the current row from the table, because reads and change events may arrive in any order. */
     private void refresh(@Nullable Row hint) {
         if (hint != null) {
             lists.compute(hint.key(), (account, old) -> {
@@ -82,7 +82,10 @@ final class BlockLists implements RouteHooks.Screen {
         return blocks(from, to) ? outbound(stanza, to, source) : null;
     }
 
-    /** Whether the account of {@code owner} blocks {@code other}, which is none of its resources and not its server. */
+    /**
+     * Returns whether the account of {@code owner} blocks {@code other}. An account's own resources and its server are
+     * never blocked.
+     */
     private boolean blocks(Jid owner, Jid other) {
         if (owner.local() == null) {
             return false;
@@ -95,8 +98,8 @@ final class BlockLists implements RouteHooks.Screen {
     }
 
     /**
-     * What the account sends itself is refused in words. What the server says for it is left out without a word, but for the
-     * goodbye that follows the blocking.
+     * A stanza that the account sends itself is refused with an error. Presence that the server generates for it is
+     * dropped silently, except for the unavailable presence that follows a new block.
      */
     private static RouteHooks.@Nullable Refusal outbound(Stanza stanza, Jid to, @Nullable Source source) {
         if (stanza instanceof Presence presence) {

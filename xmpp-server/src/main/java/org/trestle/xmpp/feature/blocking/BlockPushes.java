@@ -18,8 +18,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What follows from a change of a list, on each node for the sessions that it has: pushes for those that have asked for the
- * list, goodbye to whom is blocked, and presence again for whom no more is.
+ * Applies a change of a block list to the sessions on this node. It pushes the change to sessions that have requested
+ * the list, sends unavailable presence to newly blocked JIDs, and sends current presence to unblocked ones.
  */
 final class BlockPushes implements BiConsumer<@Nullable Row, @Nullable Row> {
     private final FeatureContext context;
@@ -31,7 +31,7 @@ final class BlockPushes implements BiConsumer<@Nullable Row, @Nullable Row> {
         this.site = context.site();
     }
 
-    /** This session has asked for the list, and is told of changes from now on. On its loop. */
+    /** Subscribes the session to pushes because it has requested the list. Runs on its event loop. */
     void wanted(@Nullable Jid jid) {
         if (jid instanceof FullJid full) {
             Binding binding = site.cluster().directory().binding(full.bareJid().toString(), full.resource());
@@ -65,7 +65,7 @@ final class BlockPushes implements BiConsumer<@Nullable Row, @Nullable Row> {
         }
     }
 
-    /** Those of the account that this node has, on their loops. */
+    /** Runs the task for each of the account's sessions on this node, on the session's event loop. */
     private void sessions(String account, Consumer<ClientSession> task) {
         for (Binding binding : site.cluster().directory().bindings(account)) {
             if (site.endpoints().get(binding.session()) instanceof ClientSession session) {
@@ -82,7 +82,7 @@ final class BlockPushes implements BiConsumer<@Nullable Row, @Nullable Row> {
         }
     }
 
-    /** Goodbye to those who have the presence of this session. */
+    /** Sends unavailable presence to the blocked JIDs that have received this session's presence. */
     private void leave(ClientSession session, BlockList list, Set<Jid> blocked) {
         for (Jid told : session.forget(list::blocks)) {
             goodbye(session, told);

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0191: each account has a replicated list of whom it blocks, in force on all nodes. */
+/** Implements XEP-0191. Each account has a replicated block list, which all nodes enforce. */
 public final class BlockingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:blocking";
 
@@ -86,7 +86,7 @@ public final class BlockingFeature implements Feature {
         }
     }
 
-    /** The addresses in the request; null when one of them is none, which has been answered. */
+    /** Returns the JIDs in the request. If one is invalid, refuses the request and returns null. */
     private static @Nullable Set<Jid> named(IqRequest request) {
         Set<Jid> jids = new LinkedHashSet<>();
         for (Element item : request.element().children()) {
@@ -96,7 +96,7 @@ public final class BlockingFeature implements Feature {
                 if (jid == null) {
                     request.refuse(StanzaError.of(
                             text == null ? Condition.BAD_REQUEST : Condition.JID_MALFORMED,
-                            "the attribute 'jid' of an item is " + (text == null ? "missing" : "not a Jid")));
+                            "the attribute 'jid' of an item is " + (text == null ? "missing" : "not a JID")));
                     return null;
                 }
                 jids.add(jid);

@@ -1,6 +1,4 @@
-/**
- * Blocking Command (XEP-0191): decides what an account does not want to hear from whom. Imports feature and below.
- */
+/** Implements the Blocking Command (XEP-0191), with which an account blocks communication with other JIDs. */
 @NullMarked
 package org.trestle.xmpp.feature.blocking;
 

@@ -14,16 +14,18 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0115 for the server: its capabilities stand in the stream features after the login (6.3), and its node with their
- * hash can be asked (6.2). Those of clients pass through in their presence.
+ * Implements XEP-0115 for the server. Its capabilities are a stream feature after authentication (6.3), and the node
+ * with their hash can be queried (6.2). Clients' capabilities pass through unchanged in their presence.
  */
 public final class CapsFeature implements Feature {
     static final String NAMESPACE = "http://jabber.org/protocol/caps";
 
-    /** Names this program; nothing is to be found there. */
+    /** Identifies this software. It is not a resolvable address. */
     static final String NODE = "urn:trestle:xmpp-server";
 
-    /** What was hashed last: it changes when the operator changes addresses, hardly ever otherwise. */
+    /**
+     * Caches the latest hash. The information rarely changes, mainly when the operator changes the contact addresses.
+     */
     private record Hashed(Description description, String ver) {}
 
     @Override

@@ -13,13 +13,16 @@ import org.trestle.xmpp.feature.Description;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 
-/** The verification string of XEP-0115 5.1: everything in one order, hashed. Sorted by octets, as i;octet demands. */
+/**
+ * Computes the verification string of XEP-0115 5.1. All parts are sorted by their bytes, as the i;octet collation
+ * requires.
+ */
 final class Verification {
     private static final Comparator<String> OCTETS = (one, other) -> Arrays.compareUnsigned(utf8(one), utf8(other));
 
     private Verification() {}
 
-    /** The Base64 of the SHA-1 of the description's string. */
+    /** Returns the Base64-encoded SHA-1 hash of the canonical string. */
     static String of(Description description) {
         try {
             return Base64.getEncoder()

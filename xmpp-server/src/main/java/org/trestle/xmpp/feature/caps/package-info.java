@@ -1,4 +1,4 @@
-/** XEP-0115: a hash of what the server says of itself, so that clients need not ask each time. Imports the feature port. */
+/** Implements XEP-0115: a hash of the server's service discovery information, which lets clients cache it. */
 @NullMarked
 package org.trestle.xmpp.feature.caps;
 

@@ -8,7 +8,7 @@ import org.trestle.xmpp.route.RouteHooks.Direction;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 
-/** The message in its wrapping (XEP-0280 7, XEP-0297), byte for byte as it is. */
+/** Wraps a message in a carbon (XEP-0280 7, XEP-0297) without changing its bytes. */
 final class CarbonCopy {
     private static final String FORWARDED =
             " xmlns='" + CarbonsFeature.NAMESPACE + "'><forwarded xmlns='urn:xmpp:forward:0'><message";

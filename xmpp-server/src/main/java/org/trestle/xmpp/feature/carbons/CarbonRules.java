@@ -9,8 +9,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Which messages are copied (XEP-0280 6.1): those of people who write to each other. Errors are not: which of them answer
- * a message that was copied is known to nobody, and what they answer may have been private.
+ * Decides which messages are copied (XEP-0280 6.1): those of one-to-one conversations. Errors are never copied, because
+ * the server does not know whether the original message was copied, and it may have been private.
  */
 final class CarbonRules {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
@@ -37,7 +37,7 @@ final class CarbonRules {
         };
     }
 
-    /** What the sender wants nobody else to have, and what is, or poses as, a copy already. */
+    /** Returns whether the sender has opted out of copies, or the message is or claims to be a copy already. */
     private static boolean isPrivate(Payload content) {
 
         return content.child("private", CarbonsFeature.NAMESPACE) != null
@@ -46,7 +46,7 @@ final class CarbonRules {
                 || content.child("received", CarbonsFeature.NAMESPACE) != null;
     }
 
-    /** A room sends a private message to each resource that is in it, so a copy would be one too many. */
+    /** A room sends a private message to each joined resource itself, so a copy would be a duplicate. */
     private static boolean isFromRoom(Message message, Direction direction) {
         return direction == Direction.RECEIVED
                 && message.from() instanceof FullJid

@@ -15,8 +15,9 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * XEP-0280. Which resource wants copies is in the session directory, so the sender's node sends each copy straight to its
- * resource. Nobody can forge one: only the server sends messages from the bare Jid of an account.
+ * Implements XEP-0280. The session directory records which resources have enabled carbons, so the sender's node sends
+ * each copy directly to its resource. A copy cannot be forged, because only the server sends messages from an account's
+ * bare JID.
  */
 public final class CarbonsFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:carbons:2";
@@ -36,7 +37,7 @@ public final class CarbonsFeature implements Feature {
                         CarbonRules.isEligible(message, direction) ? CarbonCopy.of(message, direction) : null);
     }
 
-    /** Asking again for what is already so is no error. */
+    /** Requesting the state that is already set is not an error. */
     private static void wanted(FeatureSite site, IqRequest request, boolean on) {
         ClientSession session = session(site, request.iq().from());
         if (session == null) {

@@ -1,6 +1,5 @@
 /**
- * Message Carbons (XEP-0280): decides which messages the other resources of sender and receiver get a copy of, and what it
- * looks like. Imports feature and below.
+ * Implements Message Carbons (XEP-0280), which copies messages to the other resources of their sender and recipient.
  */
 @NullMarked
 package org.trestle.xmpp.feature.carbons;

@@ -11,11 +11,14 @@ import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.session.Setting;
 
-/** XEP-0157: the addresses that the operator has set, in the description of the server; nothing when there are none. */
+/**
+ * Implements XEP-0157. It adds the contact addresses that the operator has set, if any, to the server's service
+ * discovery information.
+ */
 public final class ContactFeature implements Feature {
     static final String SERVER_INFO = "http://jabber.org/network/serverinfo";
 
-    /** The roles that have addresses. */
+    /** The roles for which contact addresses can be set. */
     public static final List<String> ROLES =
             List.of("abuse", "admin", "feedback", "sales", "security", "status", "support");
 

@@ -1,4 +1,4 @@
-/** XEP-0157: whom to write to about this server. Imports the feature port. */
+/** Implements XEP-0157, which publishes the contact addresses of the server's operators. */
 @NullMarked
 package org.trestle.xmpp.feature.contact;
 

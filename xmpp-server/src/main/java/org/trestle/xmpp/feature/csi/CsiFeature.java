@@ -7,8 +7,8 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0352: a client that nobody looks at gets presence only together with something that matters, and then only the last of
- * each sender; chat states are left out. A resumed stream begins as active (XEP-0352 5.2).
+ * Implements XEP-0352. An inactive client receives presence only together with an important stanza, and then only the
+ * latest presence of each sender. Chat states are dropped. A resumed stream starts as active (XEP-0352 5.2).
  */
 public final class CsiFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:csi:0";

@@ -18,9 +18,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What waits for one inactive client. When more senders or bytes wait than fit, all of it is sent. */
+/** The presence that is queued for one inactive client. When the queue exceeds its limits, all of it is sent. */
 final class WaitingPresence implements CsiQueue {
-    /** Senders whose presence waits. */
+    /** The maximum number of senders with queued presence. */
     static final int MOST = 1_000;
 
     /** The limit of the queued presence, without the fixed overhead of each stanza. */
@@ -40,7 +40,7 @@ final class WaitingPresence implements CsiQueue {
     private final Map<Jid, Presence> waiting = new LinkedHashMap<>();
     private int bytes;
 
-    /** {@code saved} counts what is never sent. */
+    /** {@code saved} counts the stanzas that are never sent. */
     WaitingPresence(FullJid client, Counter saved) {
         this.client = client;
         this.saved = saved;
@@ -58,7 +58,10 @@ final class WaitingPresence implements CsiQueue {
         return false;
     }
 
-    /** Of others; errors and subscriptions want something, and the client waits for its own. */
+    /**
+     * Only availability updates from others can wait. Errors and subscriptions need a reaction, and the client waits
+     * for its own presence.
+     */
     private boolean isNews(Presence presence) {
         boolean news = presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
         return news && presence.from() != null && !client.equals(presence.from());
@@ -69,7 +72,7 @@ final class WaitingPresence implements CsiQueue {
         if (from == null) {
             return false;
         }
-        // Taken out first: the last word of a sender has its place where it was said.
+        // Remove the older entry first, so that the new one takes its position in arrival order.
         Presence before = waiting.remove(from);
         if (before != null) {
             bytes -= before.footprint() - OVERHEAD_BYTES;
@@ -84,7 +87,7 @@ final class WaitingPresence implements CsiQueue {
         return true;
     }
 
-    /** Also the copy of one (XEP-0280). */
+    /** Also recognizes a carbon copy of a chat state (XEP-0280). */
     private static boolean isChatState(Message message) {
         if (message.type() == Message.Type.ERROR || !CHAT_STATE.isIn(message.content())) {
             return false;

@@ -1,6 +1,4 @@
-/**
- * Client State Indication (XEP-0352): decides what can wait while nobody looks at a client. Imports feature and below.
- */
+/** Implements Client State Indication (XEP-0352), which defers unimportant stanzas while a client is inactive. */
 @NullMarked
 package org.trestle.xmpp.feature.csi;
 

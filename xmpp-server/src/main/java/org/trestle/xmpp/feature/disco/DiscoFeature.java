@@ -21,9 +21,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0030 for the server, its nodes, and accounts, with the forms of XEP-0128. The items of the server are its connected
- * components; those of an account, its available resources, for those who may see its presence. Others learn nothing of an
- * account, not even whether it exists.
+ * Implements XEP-0030 for the server, its nodes and its accounts, with the forms of XEP-0128. The items of the server
+ * are its connected components. The items of an account are its available resources, which only those who may see its
+ * presence can query. Others cannot even learn whether the account exists.
  */
 public final class DiscoFeature implements Feature {
     static final String INFO = Description.INFO;

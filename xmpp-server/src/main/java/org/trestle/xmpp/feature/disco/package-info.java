@@ -1,4 +1,4 @@
-/** Service Discovery (XEP-0030): decides what the server and an account say of themselves. Imports feature and below. */
+/** Implements Service Discovery (XEP-0030) for the server and its accounts. */
 @NullMarked
 package org.trestle.xmpp.feature.disco;
 

@@ -15,7 +15,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0215: answers who is connected to this server, and nobody else: credentials are a good that others would take. */
+/**
+ * Implements XEP-0215. Only local users and connected components get an answer, because the credentials give access to
+ * the relays.
+ */
 public final class ExtDiscoFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:extdisco:2";
 
@@ -91,8 +94,8 @@ public final class ExtDiscoFeature implements Feature {
         }
         var logins = services.logins(name(request));
         if (matching.stream().allMatch(service -> logins.of(service) == null)) {
-            request.refuse(
-                    StanzaError.of(Condition.SERVICE_UNAVAILABLE, "no credentials can be made now; ask again later"));
+            request.refuse(StanzaError.of(
+                    Condition.SERVICE_UNAVAILABLE, "credentials cannot be issued at the moment; try again later"));
             return;
         }
         Element.Builder answer = Element.of("credentials", NAMESPACE);
@@ -107,7 +110,10 @@ public final class ExtDiscoFeature implements Feature {
                 && (port == null || port.equals(Integer.toString(service.port())));
     }
 
-    /** Whom the credentials are made for; {@link #allowed} has seen that there is somebody. */
+    /**
+     * Returns the name for which the credentials are issued. {@link #allowed} has verified that the request has a
+     * sender.
+     */
     private static String name(IqRequest request) {
         @Nullable Jid from = request.iq().from();
         return from == null ? "" : from.bare().toString();

@@ -7,22 +7,22 @@ import org.trestle.xmpp.feature.ExternalServices.Login;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.xml.Element;
 
-/** The element that describes a service. */
+/** Builds the XML element that describes an external service. */
 final class Services {
     private static final String STUN = "stun";
 
     private Services() {}
 
-    /** Whether one needs credentials for it. */
+    /** Returns whether the service requires credentials. */
     static boolean restricted(Service service) {
         return !service.type().equals(STUN);
     }
 
     /**
-     * A {@code <service/>}.
+     * Returns a {@code <service/>} element.
      *
-     * @param login for a service that needs credentials; null only says that it needs some
-     * @param action of a push, or null
+     * @param login the credentials; with null, the element only states that credentials are required
+     * @param action the action of a push, or null
      */
     static Element element(Service service, @Nullable Login login, @Nullable String action) {
         Element.Builder element = Element.of("service", ExtDiscoFeature.NAMESPACE)

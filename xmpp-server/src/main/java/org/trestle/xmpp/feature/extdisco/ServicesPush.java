@@ -23,19 +23,19 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Tells those who have asked for services, and are still connected to this node, what has changed since. Changes that come
- * together are told together, and many receivers in portions, so that no loop is held up.
+ * Pushes changes of the services to requesters that are still connected to this node. Changes that occur close together
+ * are combined, and recipients are served in batches so that no event loop is delayed.
  */
 final class ServicesPush {
-    /** Changes within this time are one. */
+    /** Changes within this time are combined into one push. */
     static final Duration TOGETHER = Duration.ofMillis(200);
 
-    /** Receivers of one portion, and the time between two. */
+    /** The number of recipients per batch, and the delay between batches. */
     static final int PORTION = 200;
 
     private static final Duration BETWEEN = Duration.ofMillis(20);
 
-    /** Askers beyond the connected ones that are kept until the next clean-up. */
+    /** How many requesters are remembered beyond the number of connections until the next cleanup. */
     private static final int SPARE = 1000;
 
     /** No service has a longer type, so a request for one is not remembered. */
@@ -49,14 +49,14 @@ final class ServicesPush {
     private volatile Set<Service> told;
 
     /**
-     * Who asked.
+     * A requester that receives pushes.
      *
-     * @param server the address that was asked, which the push comes from
-     * @param type of services that were asked for; null is all
+     * @param server the address that it queried, which is the sender of the push
+     * @param type the requested type of service, or null for all types
      */
     private record Asked(Jid asker, Jid server, @Nullable String type) {}
 
-    /** What a push says. */
+    /** The content of a push. */
     private record News(List<Service> added, List<Service> deleted, List<Service> modified) {}
 
     ServicesPush(FeatureContext context, ExternalServices services) {
@@ -80,7 +80,7 @@ final class ServicesPush {
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void changed() {
         if (pending.compareAndSet(false, true)) {
             context.site().timers().after(TOGETHER, this::tell);

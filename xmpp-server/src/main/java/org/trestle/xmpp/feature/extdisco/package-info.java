@@ -1,6 +1,6 @@
 /**
- * External Service Discovery (XEP-0215): tells clients and components of this node which relays they may use, with
- * credentials of their own, and when that changes. Imports feature and below.
+ * Implements External Service Discovery (XEP-0215). It gives the clients and components of this node the available
+ * relays with individual credentials, and pushes changes.
  */
 @NullMarked
 package org.trestle.xmpp.feature.extdisco;

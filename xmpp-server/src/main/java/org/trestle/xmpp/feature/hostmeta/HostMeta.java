@@ -8,10 +8,11 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * What {@code /.well-known/host-meta} and {@code /.well-known/host-meta.json} of a domain say (XEP-0156, RFC 6415). Both are
- * served over HTTPS only, to pages of every origin ({@code Access-Control-Allow-Origin: *}), with the media types here.
+ * The documents {@code /.well-known/host-meta} and {@code /.well-known/host-meta.json} of a domain (XEP-0156, RFC
+ * 6415). Both are served only over HTTPS, to every origin ({@code Access-Control-Allow-Origin: *}), with the media
+ * types defined here.
  *
- * @param links each {@code https:} or {@code wss:}
+ * @param links each has the scheme {@code https:} or {@code wss:}
  */
 public record HostMeta(List<Link> links) {
     public static final String XRD_PATH = "/.well-known/host-meta";
@@ -21,7 +22,7 @@ public record HostMeta(List<Link> links) {
 
     private static final String XRD = "http://docs.oasis-open.org/ns/xri/xrd-1.0";
 
-    /** How a client can connect. */
+    /** The transports that a client can use. */
     public enum Relation {
         WEBSOCKET("urn:xmpp:alt-connections:websocket", "wss"),
         BOSH("urn:xmpp:alt-connections:xbosh", "https");
@@ -35,7 +36,7 @@ public record HostMeta(List<Link> links) {
         }
     }
 
-    /** A place to connect to; anything but an absolute address of the relation's secure scheme is illegal. */
+    /** A connection endpoint. Its address must be absolute and use the secure scheme of the relation. */
     public record Link(Relation relation, URI address) {
         public Link {
             String scheme = address.getScheme();
@@ -52,7 +53,7 @@ public record HostMeta(List<Link> links) {
         links = List.copyOf(links);
     }
 
-    /** The document in XML. */
+    /** Returns the XML document. */
     public String xrd() {
         Element.Builder document = Element.of("XRD", XRD);
         for (Link link : links) {
@@ -64,7 +65,7 @@ public record HostMeta(List<Link> links) {
         return "<?xml version='1.0' encoding='utf-8'?>" + XmlWriter.text(document.build(), "");
     }
 
-    /** The document in JSON. A URI in ASCII has no character that JSON escapes. */
+    /** Returns the JSON document. An ASCII URI contains no character that JSON must escape. */
     public String jrd() {
         List<String> entries = new ArrayList<>();
         for (Link link : links) {

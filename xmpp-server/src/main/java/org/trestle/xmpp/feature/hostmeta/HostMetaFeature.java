@@ -4,7 +4,7 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 
-/** XEP-0156: {@link HostMeta} makes the documents, the HTTP port serves them. */
+/** Declares XEP-0156. {@link HostMeta} builds the documents, and the HTTP port serves them. */
 public final class HostMetaFeature implements Feature {
     @Override
     public FeatureInfo info() {
@@ -13,6 +13,6 @@ public final class HostMetaFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        // Nothing of it happens on an XMPP stream.
+        // This feature has no handlers on XMPP streams.
     }
 }

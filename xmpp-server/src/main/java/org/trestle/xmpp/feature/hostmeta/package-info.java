@@ -1,4 +1,4 @@
-/** XEP-0156: where web clients connect, as a document for the HTTP port. Imports the feature port. */
+/** Implements XEP-0156: the documents that tell web clients where to connect. */
 @NullMarked
 package org.trestle.xmpp.feature.hostmeta;
 

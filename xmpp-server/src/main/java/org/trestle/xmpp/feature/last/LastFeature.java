@@ -20,8 +20,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0012: the time since this node has begun to serve, and since when an account has no session; for those who may see
- * its presence. To a full Jid their request goes through, and the client decides what to say.
+ * Implements XEP-0012: the uptime of this node, and the time since an account's last session ended. Only those who may
+ * see an account's presence get an answer. Their requests to a full JID are delivered to the client, which answers
+ * itself.
  */
 public final class LastFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:last";
@@ -63,7 +64,9 @@ public final class LastFeature implements Feature {
                 request -> request.refuse(StanzaError.of(Condition.FORBIDDEN)));
     }
 
-    /** 4: a resource is not asked by those who may not see its presence. */
+    /**
+     * Returns whether the request queries a resource whose presence the sender may not see, which XEP-0012 4 forbids.
+     */
     private static boolean isStrange(FeatureContext context, Stanza stanza) {
         if (!(stanza instanceof Iq iq) || iq.type() != Iq.Type.GET || !(iq.to() instanceof FullJid to)) {
             return false;

@@ -17,27 +17,33 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureSite;
 
 /**
- * Collects the logins and last logouts of this node, and those that a lost node had no time to tell, and writes them down
- * together: at most one change of {@link #BATCH} accounts each {@link #PERIOD}, however many come and go.
+ * Collects the logins and final logouts on this node, and the logouts that a lost node could not record, and commits
+ * them in batches. It commits at most one change of {@link #BATCH} accounts per {@link #PERIOD}, regardless of the
+ * login rate.
  */
 final class Sightings implements Directory.Listener {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
-    /** How long each node remembers by itself who has gone: much longer than it takes until all have it in the table. */
+    /**
+     * How long each node remembers a logout locally. This is much longer than it takes to reach the replicated table.
+     */
     static final Duration FRESH = Duration.ofMinutes(2);
 
-    /** Accounts in one change. */
+    /** The maximum number of accounts in one change. */
     static final int BATCH = 500;
 
-    /** The most accounts that wait to be written; of more nothing is remembered, and they are counted. */
+    /** The maximum number of accounts that wait to be committed. Further updates are dropped and counted. */
     static final int LIMIT = 20_000;
 
-    /** {@code lost}: its node was, so that all the others have seen it, and the leader writes it down. */
+    /**
+     * {@code lost} means that the session's node was lost. All other nodes observe that, and only the leader commits
+     * it.
+     */
     private record Sighting(LastSeen seen, boolean lost) {}
 
     private final FeatureSite site;
     private final Map<String, Sighting> waiting = new ConcurrentHashMap<>();
-    /** Whose last session has ended, wherever it was, and when; until that is in the table for sure. */
+    /** The recent final logouts on any node, kept until they are certain to be in the table. */
     private final Map<String, Instant> fresh = new ConcurrentHashMap<>();
 
     private final Counter dropped;
@@ -126,14 +132,17 @@ final class Sightings implements Directory.Listener {
         }
     }
 
-    /** When the last session of an account ended, as this node has seen it or the table tells; null when nobody knows. */
+    /**
+     * Returns when the last session of the account ended, from local observation or from the table, or null if it is
+     * unknown.
+     */
     @Nullable
     Instant logout(String account) {
         Instant seen = fresh.get(account);
         return seen == null ? LastSeen.of(site.cluster().tables(), account).logout() : seen;
     }
 
-    /** How many accounts wait to be written. */
+    /** Returns the number of accounts that wait to be committed. */
     int size() {
         return waiting.size();
     }

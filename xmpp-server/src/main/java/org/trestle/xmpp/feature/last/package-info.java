@@ -1,4 +1,4 @@
-/** XEP-0012: how long the server runs, and since when somebody is away. Imports the feature port. */
+/** Implements XEP-0012: the uptime of the server, and how long a user has been offline. */
 @NullMarked
 package org.trestle.xmpp.feature.last;
 

@@ -29,50 +29,58 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Gives the messages of an account to one of its sessions. The session claims them in the replicated state, so that no
- * other one has them at the same time, and is sent them. They are taken out once it shows that it has read them: it
- * acknowledges them (XEP-0198), says something a while later, or ends its stream in order. Only who stays silent is asked
- * whether it is there (XEP-0199). A session that dies before leaves them to the next.
+ * Delivers an account's offline messages to one of its sessions. The session claims them in the replicated state, so
+ * that no other session receives them at the same time. They are deleted once the client has shown that it has read
+ * them: it acknowledges them (XEP-0198), sends something a while later, or closes its stream gracefully. A client that
+ * stays silent is pinged (XEP-0199). If the session ends before that, the next session receives the messages.
  */
 final class OfflineDelivery implements Directory.Listener {
-    /** What the ids of the questions begin with. */
+    /** The prefix of the IDs of the pings. */
     static final String QUESTION = "offline";
 
-    /** Which session takes an account's messages: the key is the account, the value the identity of the session. */
+    /**
+     * Records which session receives an account's messages. The key is the account, and the value is the session ID.
+     */
     private static final String CLAIMS = Accounts.BELONGINGS + "offline-taker";
 
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
-    /** How often a session is looked at that has shown nothing yet. */
+    /** How often a session is checked while it has not confirmed its messages. */
     private static final Duration LOOK = Duration.ofSeconds(5);
 
-    /** The same of one that is asked each second what it has (XEP-0198): if its node died before, the next session would get all again. */
+    /**
+     * The shorter interval for a session with stream management (XEP-0198), which is asked for an acknowledgement every
+     * second. If its node failed before the check, the next session would receive all messages again.
+     */
     private static final Duration SOON = Duration.ofMillis(1200);
 
-    /** How long a stream that does not take more is left alone. */
+    /** The delay before sending again to a stream that is not writable. */
     private static final Duration BREATH = Duration.ofMillis(200);
 
-    /** What comes from a client later than this after its messages was said by somebody who is still there to read them. */
+    /**
+     * Input that arrives at least this long after the messages were sent shows that the client was still there to read
+     * them.
+     */
     private static final Duration SETTLED = Duration.ofSeconds(3);
 
-    /** How long a client may be silent until it is asked. */
+    /** How long a client may be silent before it is pinged. */
     static final Duration SILENCE = Duration.ofSeconds(30);
 
-    /** A session that takes messages; confined to its loop. */
+    /** The delivery to one session. Confined to the session's event loop. */
     private static final class Taking {
         final ClientSession session;
         String question = "";
         boolean busy;
 
-        /** What it was sent and may not have read; any thread. */
+        /** The keys of the messages that were sent but not confirmed. Any thread may read this field. */
         volatile Set<String> sent = Set.of();
 
-        /** When it was sent the last of them, and how many stanzas it had been sent by then. */
+        /** When the last of them was sent, and how many stanzas the session had been sent by then. */
         long since;
 
         int count;
 
-        /** Of several looks that are planned, only the last one counts. */
+        /** Numbers the scheduled checks. Only the latest one runs. */
         int looks;
 
         Taking(ClientSession session) {
@@ -100,7 +108,7 @@ final class OfflineDelivery implements Directory.Listener {
         this.delivered = context.site().registry().counter("xmpp.offline.delivered");
     }
 
-    /** Whether one of this node's sessions can take what there is for an account. Any thread. */
+    /** Starts a delivery if one of this node's sessions can receive the account's messages. Thread-safe. */
     void look(String account) {
         if (store.isEmpty(account)) {
             return;
@@ -130,7 +138,7 @@ final class OfflineDelivery implements Directory.Listener {
         }
     }
 
-    /** The session may take messages, as far as its priority says so. On its loop. */
+    /** Starts a delivery to the session if its priority allows it. Runs on its event loop. */
     void available(ClientSession session) {
         String account = session.address().bareJid().toString();
         if (session.isClosed()
@@ -145,7 +153,7 @@ final class OfflineDelivery implements Directory.Listener {
         }
     }
 
-    /** Whether it is a session of the account whose priority is not negative (RFC 6121 8.5.2.2). */
+    /** Returns whether the session belongs to the account and has a non-negative priority (RFC 6121 8.5.2.2). */
     private boolean isTaker(String account, String session) {
         for (Binding binding : directory.bindings(account)) {
             if (binding.session().equals(session)) {
@@ -155,7 +163,9 @@ final class OfflineDelivery implements Directory.Listener {
         return false;
     }
 
-    /** Whether nobody else can take them: then there is no need to wait for the claim. */
+    /**
+     * Returns whether no other session could receive the messages, in which case sending need not wait for the claim.
+     */
     private boolean isAlone(String account) {
         return directory.bindings(account).stream()
                         .filter(each -> Availability.priority(each) >= 0)
@@ -172,7 +182,7 @@ final class OfflineDelivery implements Directory.Listener {
             taking.remove(session.id());
         } else {
             if (now.sent.isEmpty() && isAlone(account)) {
-                send(session, account, now); // before what is said to it now
+                send(session, account, now); // They must precede the session's live messages.
             }
             now.busy = true;
             byte[] id = session.id().getBytes(StandardCharsets.UTF_8);
@@ -182,7 +192,8 @@ final class OfflineDelivery implements Directory.Listener {
                     .whenComplete((outcome, failed) -> session.onLoop(() -> {
                         now.busy = false;
                         if (failed == null) {
-                            // Also when somebody else was faster: that one may have gone by now.
+                            // Check again even if another session won the claim, because that session may have ended
+                            // since.
                             available(session);
                         } else {
                             taking.remove(session.id());
@@ -191,7 +202,10 @@ final class OfflineDelivery implements Directory.Listener {
         }
     }
 
-    /** Sends what it has not been sent yet, in one go while the stream takes it: what is said to it meanwhile comes behind. */
+    /**
+     * Sends the messages that have not been sent yet. They are sent in one pass while the stream is writable, so that
+     * live messages follow them.
+     */
     private void send(ClientSession session, String account, Taking now) {
         Set<String> sent = new LinkedHashSet<>(now.sent);
         int before = sent.size();
@@ -233,7 +247,7 @@ final class OfflineDelivery implements Directory.Listener {
                 }));
     }
 
-    /** Some time after the last messages: more of them, or what has become of them. */
+    /** Runs some time after the last send. It sends further messages, or checks whether the client has read them. */
     private void goOn(ClientSession session, String account, Taking now) {
         boolean all =
                 now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
@@ -253,12 +267,16 @@ final class OfflineDelivery implements Directory.Listener {
         later(session, account, now, all ? pause(session) : BREATH);
     }
 
-    /** False when the session takes no more. What nobody can read, or is of somebody blocked by now, goes without a word. */
+    /**
+     * Returns false if the session accepts no more stanzas. A message that cannot be decoded, or whose sender has been
+     * blocked since, is dropped silently.
+     */
     private boolean give(ClientSession session, @Nullable OfflineMessage kept) {
         if (kept == null || route.screened(kept.message(), null) != null) {
             return true;
         }
-        // As a copy, so that a session that dies with it does not send it on: it is kept until the answer.
+        // Deliver it as a copy, so that it is not rerouted if the session ends. It stays in the store until it is
+        // confirmed.
         boolean taken = session.deliver(kept.delivered(), null, true) == Endpoint.Delivery.TAKEN;
         if (taken) {
             delivered.increment();
@@ -266,7 +284,7 @@ final class OfflineDelivery implements Directory.Listener {
         return taken;
     }
 
-    /** A client has answered; on its loop. */
+    /** Handles the client's response to a ping. Runs on its event loop. */
     void answered(Iq answer) {
         if (!(answer.from() instanceof FullJid jid)) {
             return;
@@ -283,7 +301,7 @@ final class OfflineDelivery implements Directory.Listener {
         remove(session, account, now);
     }
 
-    /** It has read them. */
+    /** Deletes the messages that the client has read. */
     private void remove(ClientSession session, String account, Taking now) {
         Set<String> read = now.sent;
         now.question = "";
@@ -300,7 +318,7 @@ final class OfflineDelivery implements Directory.Listener {
                 }));
     }
 
-    /** Nothing is left; what is stored later finds a session to take it. */
+    /** Releases the claim when no messages are left. A message that is stored later starts a new delivery. */
     private void finish(ClientSession session, String account) {
         taking.remove(session.id());
         Row row = tables.get(CLAIMS, account);

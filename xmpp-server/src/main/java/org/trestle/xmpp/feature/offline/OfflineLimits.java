@@ -1,14 +1,14 @@
 package org.trestle.xmpp.feature.offline;
 
 /**
- * How much is kept. What would go beyond an account's share is answered with {@code service-unavailable}, beyond that of all
- * with {@code resource-constraint}; both are counted as {@code xmpp.offline.refused}. Each node counts what it knows of, so several that store at the same moment can go beyond by what
- * they had under way.
+ * The limits of offline storage. A message beyond an account's quota is answered with {@code service-unavailable}, and
+ * one beyond the total with {@code resource-constraint}; both are counted in {@code xmpp.offline.refused}. Each node
+ * checks against its own view, so concurrent writes on several nodes can exceed a limit by the amount in flight.
  *
- * @param messages of one account
- * @param bytes of one account
- * @param total bytes of all accounts; all of it is in the memory of every node
- * @param underWay bytes that this node has given to the cluster and has no answer for
+ * @param messages the messages per account
+ * @param bytes the bytes per account
+ * @param total the bytes for all accounts, which every node holds in memory
+ * @param underWay the bytes that this node has submitted and that are not committed yet
  */
 record OfflineLimits(int messages, int bytes, long total, long underWay) {
     static final OfflineLimits DEFAULT = new OfflineLimits(200, 1024 * 1024, 128L * 1024 * 1024, 8L * 1024 * 1024);
@@ -20,6 +20,6 @@ record OfflineLimits(int messages, int bytes, long total, long underWay) {
     /** Messages from anonymous users, and messages from or to guests, may use this percentage of the total. */
     static final int RESTRICTED_PERCENT = 10;
 
-    /** The biggest message that is kept, in bytes of its content: a row of the tables holds no more. */
+    /** The maximum payload of a stored message in bytes, which is what fits into a row. */
     static final int BIGGEST = 256 * 1024;
 }

@@ -15,10 +15,10 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * A message as it is kept.
+ * A stored offline message.
  *
  * @param since when it was stored
- * @param dated whether it says itself since when it is on its way, because it comes from a session that ended
+ * @param dated whether it already has a delay stamp, because it comes from the queue of a session that ended
  * @param restricted whether its sender may be anonymous or a guest, so that it is charged to a separate, smaller quota
  */
 record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted) {
@@ -37,7 +37,7 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         return value.length > 1 && (value[1] & RESTRICTED) != 0;
     }
 
-    /** One byte of flags, the time in ms, the texts of to, from, id and language, and the content. */
+    /** Encodes a flags byte, the time in milliseconds, the attributes to, from, id and language, and the payload. */
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0)
@@ -60,7 +60,7 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         }
     }
 
-    /** Null when these bytes are not a message of this version. */
+    /** Returns null if the bytes are not a message in this version's format. */
     static @Nullable OfflineMessage decode(byte[] value) {
         try {
             return FORMAT.read(value, OfflineMessage::decode);
@@ -91,7 +91,7 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         return Jid.of(text);
     }
 
-    /** The message with a delay stamp of the server (XEP-0203), in UTC; its bytes stay as they are. */
+    /** Returns the message with the server's delay stamp in UTC (XEP-0203). The original payload is unchanged. */
     Message delivered() {
         Jid to = message.to();
         if (dated || to == null) {

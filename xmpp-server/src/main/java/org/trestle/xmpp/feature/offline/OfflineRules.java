@@ -3,15 +3,15 @@ package org.trestle.xmpp.feature.offline;
 import org.trestle.xmpp.stanza.ChatStates;
 import org.trestle.xmpp.stanza.Message;
 
-/** Which messages are worth keeping (XEP-0160 3): not those that only say what somebody is doing right now. */
+/** Decides which messages are stored (XEP-0160 3). Chat states alone are not. */
 final class OfflineRules {
 
-    /** What to do with a message that nobody can take now. */
+    /** What to do with a message that no resource can receive. */
     enum Verdict {
         KEEP,
-        /** Nobody misses it, and nobody is told. */
+        /** Drop it silently. */
         FORGET,
-        /** Its sender does not want it kept, and is told that nobody is there. */
+        /** Return an error, because the sender has forbidden storage or the message is too large. */
         REFUSE
     }
 

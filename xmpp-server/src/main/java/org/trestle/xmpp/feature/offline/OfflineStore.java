@@ -28,15 +28,15 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
 
 /**
- * The messages that are kept, a row each: the key is the account, a slash, and the id by which the account knows the message.
- * So one that comes back from a session that died with it is no second one. Any thread.
+ * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID, so a message that
+ * returns from the queue of a failed session is not stored twice. Thread-safe.
  */
 final class OfflineStore {
     static final String TABLE = Accounts.BELONGINGS + "offline";
 
     private static final int ROW_OVERHEAD_BYTES = 300;
 
-    /** Of one account, the messages under way to the cluster. */
+    /** The messages of one account that have been submitted but not committed. */
     private record UnderWay(int messages, long bytes) {
         UnderWay plus(int more, long moreBytes) {
             return new UnderWay(messages + more, bytes + moreBytes);
@@ -51,7 +51,7 @@ final class OfflineStore {
 
     private static final UnderWay NOTHING = new UnderWay(0, 0);
 
-    /** Whether one more message can be kept, or what is in the way. */
+    /** Whether another message can be stored, or which limit prevents it. */
     private enum Room {
         YES,
         ACCOUNT_FULL,
@@ -63,7 +63,7 @@ final class OfflineStore {
     private final OfflineLimits limits;
     private final Map<Quota, UnderWay> underWay = new ConcurrentHashMap<>();
     private final AtomicLong underWayBytes = new AtomicLong();
-    // The sizes of all rows that this node knows, for their sum.
+    // The size of each row, from which the totals are maintained.
     private final Map<String, Size> sizes = new ConcurrentHashMap<>();
     private final AtomicLong total = new AtomicLong();
     /** The bytes of stored messages, and of those in flight, that involve an anonymous user or a guest. */
@@ -84,7 +84,10 @@ final class OfflineStore {
                 Budget.observe(Resource.OFFLINE_ANONYMOUS, temporaryBytes::get, this::temporaryLimit, registry);
     }
 
-    /** Follows the table; {@code added} is told the account of each new message, on the thread that applies the log. */
+    /**
+     * Watches the table, and calls {@code added} with the account of each new message on the thread that applies the
+     * log.
+     */
     Subscription follow(Consumer<String> added) {
         Subscription subscription = tables.watch(TABLE, (before, after) -> {
             Row row = after == null ? before : after;
@@ -103,7 +106,7 @@ final class OfflineStore {
         return key.substring(0, key.indexOf('/'));
     }
 
-    /** Takes what the table says now: reads and events may come in any order. */
+    /** Reloads the current row from the table, because reads and change events may arrive in any order. */
     private void measure(String key) {
         sizes.compute(key, (same, old) -> {
             Row row = tables.get(TABLE, key);
@@ -134,7 +137,7 @@ final class OfflineStore {
         return (share == 0 ? limits.total() : Math.min(share, limits.total())) / 100 * OfflineLimits.RESTRICTED_PERCENT;
     }
 
-    /** Bytes that are kept for all accounts. */
+    /** Returns the bytes stored for all accounts. */
     long total() {
         return total.get();
     }
@@ -147,7 +150,7 @@ final class OfflineStore {
         return sizes.isEmpty() || tables.rows(TABLE, account + '/').isEmpty();
     }
 
-    /** In the order in which they were stored. */
+    /** Returns the account's messages in the order in which they were stored. */
     List<Row> of(String account) {
         List<Row> rows = new ArrayList<>(tables.rows(TABLE, account + '/'));
         rows.sort(Comparator.comparingLong(Row::version));
@@ -155,9 +158,10 @@ final class OfflineStore {
     }
 
     /**
-     * Keeps a message.
+     * Stores a message.
      *
-     * @return null when the account has as much as it may; else completes once it is kept, or fails when it may not be
+     * @return null if the account's quota is exhausted; otherwise a stage that completes when the message is stored,
+     *     and fails if it may not have been
      */
     @Nullable
     CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage message, @Nullable Source sender) {
@@ -173,10 +177,10 @@ final class OfflineStore {
             return switch (room) {
                 case SERVER_FULL ->
                     CompletableFuture.failedFuture(new StateFullException(
-                            "messages for all accounts take as much as they may, " + limits.total() + " bytes"));
+                            "offline messages have reached their total limit of " + limits.total() + " bytes"));
                 case BUSY ->
-                    CompletableFuture.failedFuture(new ClusterUnavailableException(
-                            "the cluster has not answered yet for " + limits.underWay() + " bytes of messages"));
+                    CompletableFuture.failedFuture(new ClusterUnavailableException("more than " + limits.underWay()
+                            + " bytes of offline messages are waiting to be committed"));
                 default -> null;
             };
         }
@@ -228,7 +232,7 @@ final class OfflineStore {
         });
     }
 
-    /** Takes messages out; those that are gone already do no harm. */
+    /** Deletes messages. Keys that no longer exist are ignored. */
     CompletionStage<Tables.Outcome> remove(Collection<String> keys) {
         Change.Builder change = Change.of();
         keys.forEach(key -> change.delete(TABLE, key));

@@ -1,6 +1,6 @@
 /**
- * Offline messages (XEP-0160, RFC 6121 8.5.2.2): decides what is kept for an account that nobody receives for, how much, and
- * to which session it goes later. Imports feature and below.
+ * Implements offline messages (XEP-0160, RFC 6121 8.5.2.2): which messages are stored for an offline account, within
+ * which limits, and which session receives them later.
  */
 @NullMarked
 package org.trestle.xmpp.feature.offline;

@@ -9,8 +9,8 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
- * XEP-0199 4.2 and 4.4: the server, and an account for its own resources, answer a ping. That the server pings who has been
- * silent (4.1) is done by each endpoint.
+ * Answers pings to the server, and pings to an account from its own resources (XEP-0199 4.2 and 4.4). Pinging silent
+ * peers (4.1) is done by each endpoint.
  */
 public final class PingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:ping";

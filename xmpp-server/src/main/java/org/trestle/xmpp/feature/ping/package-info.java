@@ -1,4 +1,4 @@
-/** XMPP Ping (XEP-0199): decides that this server is alive. Imports feature and below. */
+/** Implements XMPP Ping (XEP-0199), with which a peer checks that the server is alive. */
 @NullMarked
 package org.trestle.xmpp.feature.ping;
 

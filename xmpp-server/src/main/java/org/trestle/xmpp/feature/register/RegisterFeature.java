@@ -30,9 +30,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0077 with the two fields that an account has here: users change their password, which all nodes know when the answer
- * comes and which ends no session, and remove their account. New accounts only where the operator has switched that on, a
- * few from one address.
+ * Implements XEP-0077 with the fields username and password. Users can remove their account and change their password;
+ * a new password is effective on all nodes when the response arrives, and ends no session. New accounts can be
+ * registered only if the operator has enabled that, and at a limited rate per address.
  */
 public final class RegisterFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:register";
@@ -62,8 +62,8 @@ public final class RegisterFeature implements Feature {
                                 request,
                                 StanzaError.of(
                                         Condition.SERVICE_UNAVAILABLE,
-                                        "accounts are made by this server's operator only"))));
-        // A request without an address is one to the own account.
+                                        "only the operator of this server can create accounts"))));
+        // A request without a recipient is addressed to the sender's own account.
         for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
             context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> show(site, request));
             context.iq(Iq.Type.SET, "query", NAMESPACE, scope, request -> change(site, request));
@@ -74,7 +74,7 @@ public final class RegisterFeature implements Feature {
         return Setting.REGISTRATION.get(site.cluster().tables()) != null;
     }
 
-    /** The account that asks, when it is one of this server; null when the request has been refused. */
+    /** Returns the requester's account if it is a local one. Otherwise refuses the request and returns null. */
     private static @Nullable Jid account(FeatureSite site, IqRequest request) {
         Jid from = request.iq().from();
         Jid account = from == null ? null : from.bare();
@@ -112,13 +112,14 @@ public final class RegisterFeature implements Feature {
         } else if (query.children().size() == 1) {
             remove(site, account.toString(), request);
         } else {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "to remove the account send 'remove' alone"));
+            request.refuse(StanzaError.of(
+                    Condition.BAD_REQUEST, "a request to remove the account must contain only 'remove'"));
         }
     }
 
     /**
-     * First the cluster agrees that the account ends now, then the user is told, then it is deleted, which ends the user's
-     * streams: who got the answer can rely on it even when this node dies in between.
+     * First commits that the account expires now, then responds, and then deletes the account, which closes its
+     * streams. The response is therefore reliable even if this node fails in between.
      */
     private static void remove(FeatureSite site, String account, IqRequest request) {
         site.accounts().endAt(account, site.timers().now()).whenComplete((done, failed) -> {
@@ -129,7 +130,7 @@ public final class RegisterFeature implements Feature {
             request.answer();
             site.accounts().del(account).whenComplete((gone, later) -> {
                 if (later != null) {
-                    LOG.debug("account {} is removed a moment later: {}", account, later.getMessage());
+                    LOG.debug("the deletion of account {} is left to its expiry: {}", account, later.getMessage());
                 }
             });
         });
@@ -139,7 +140,7 @@ public final class RegisterFeature implements Feature {
         String username = text(request.element(), "username");
         String password = text(request.element(), "password");
         if (username == null || password == null) {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "username and password are both wanted"));
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "both username and password are required"));
         } else if (!isOwn(username, account)) {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "the password of another account cannot be changed"));
         } else {
@@ -166,7 +167,7 @@ public final class RegisterFeature implements Feature {
         return child == null || child.text().isEmpty() ? null : child.text();
     }
 
-    /** What the user can do about it. */
+    /** Converts a failure into an error that tells the user what to do. */
     static StanzaError inWords(Throwable failed) {
         Throwable cause = Failures.cause(failed);
         if (Unwritten.full(cause)) {
@@ -177,19 +178,19 @@ public final class RegisterFeature implements Feature {
                 : new StanzaError(
                         StanzaError.Type.WAIT,
                         Condition.INTERNAL_SERVER_ERROR,
-                        "the cluster did not answer; nothing is certain, try again",
+                        "the cluster did not answer, and the change may or may not have been made; try again",
                         null);
     }
 
     static Stanza refusal(Iq request, StanzaError error) {
         Stanza refusal = error.error(request);
         if (refusal == null) {
-            throw new IllegalArgumentException("only requests are refused");
+            throw new IllegalArgumentException("only an IQ request can be refused");
         }
         return refusal;
     }
 
-    /** Accounts that strangers make. */
+    /** Registers accounts for unauthenticated clients. */
     private static final class NewAccounts {
         private final FeatureSite site;
         private final RegistrationRate rate;
@@ -212,7 +213,7 @@ public final class RegisterFeature implements Feature {
             String password = text(query, "password");
             if (username == null || password == null) {
                 return done(refusal(
-                        request, StanzaError.of(Condition.NOT_ACCEPTABLE, "username and password are both wanted")));
+                        request, StanzaError.of(Condition.NOT_ACCEPTABLE, "both username and password are required")));
             }
             String jid;
             try {
@@ -239,7 +240,7 @@ public final class RegisterFeature implements Feature {
                         request,
                         StanzaError.of(
                                 Condition.RESOURCE_CONSTRAINT,
-                                "too many accounts were made from your address; try again in an hour")));
+                                "too many accounts were registered from your address; try again in an hour")));
             }
             return site.accounts()
                     .add(jid, password, false)

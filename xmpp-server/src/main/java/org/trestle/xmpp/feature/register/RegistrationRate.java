@@ -7,14 +7,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.auth.attempts.Subscriber;
 import org.trestle.cluster.time.Timers;
 
-/** How many accounts are made from one address: of IPv6, from one network of 64 bits, which is one customer's. Any thread. */
+/**
+ * Limits the rate of registrations per IPv4 address or IPv6 /64 network, which corresponds to one customer.
+ * Thread-safe.
+ */
 final class RegistrationRate {
-    /** Accounts from one address in {@link #PERIOD}. */
+    /** The maximum number of registrations from one address per {@link #PERIOD}. */
     static final int MOST = 5;
 
     static final Duration PERIOD = Duration.ofHours(1);
 
-    /** Addresses that are remembered; when there are more, nobody is let in until the oldest are forgotten. */
+    /**
+     * The maximum number of tracked addresses. When it is reached, other addresses are refused until entries expire.
+     */
     static final int ADDRESSES = 10_000;
 
     private record Count(long since, int made) {}
@@ -26,7 +31,7 @@ final class RegistrationRate {
         this.timers = timers;
     }
 
-    /** Counts one more account from there; false when it is one too many. */
+    /** Counts a registration from the address. Returns false if it exceeds the limit. */
     boolean allows(InetAddress peer) {
         long now = timers.nanos();
         String key = Subscriber.of(peer);

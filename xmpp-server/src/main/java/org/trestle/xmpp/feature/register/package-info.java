@@ -1,4 +1,6 @@
-/** XEP-0077: users change their password, remove their account, and make one where that is allowed. Imports the feature port. */
+/**
+ * Implements XEP-0077. Users can change their password, remove their account, and register one where that is enabled.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.register;
 

@@ -6,12 +6,13 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What an account knows of a contact.
+ * An account's record of one contact.
  *
- * @param jid without a resource
- * @param listed whether it is an item of the roster (RFC 6121 2.1.2); one that has only asked is not
- * @param approved whether its request will be answered with yes at once (RFC 6121 3.4)
- * @param request what the contact said when it asked; null unless the state has pending in
+ * @param jid a bare JID
+ * @param listed whether it is a roster item (RFC 6121 2.1.2); a contact that has only sent a subscription request is
+ *     not
+ * @param approved whether its subscription request is pre-approved (RFC 6121 3.4)
+ * @param request the content of its subscription request; null unless the state is pending in
  */
 record Contact(
         Jid jid,
@@ -26,22 +27,22 @@ record Contact(
         groups = List.copyOf(groups);
     }
 
-    /** Nothing is known of it. */
+    /** Returns the record of a JID with which the account has no relation. */
     static Contact unknown(Jid jid) {
         return new Contact(jid, false, null, List.of(), State.NONE, false, null);
     }
 
-    /** Whether there is nothing to remember. */
+    /** Returns whether the record is empty and need not be stored. */
     boolean isUnknown() {
         return !listed && state == State.NONE;
     }
 
-    /** In the roster, by this name and in these groups. */
+    /** Returns this contact as a roster item with the given name and groups. */
     Contact listed(@Nullable String newName, List<String> newGroups) {
         return new Contact(jid, true, newName, newGroups, state, approved, request);
     }
 
-    /** In the roster, as it is. */
+    /** Returns this contact as a roster item, keeping its name and groups. */
     Contact inRoster() {
         return listed ? this : listed(null, List.of());
     }
@@ -60,7 +61,10 @@ record Contact(
         return new Contact(jid, listed, name, groups, state.withIn(true), approved, content);
     }
 
-    /** The element {@code item} (RFC 6121 2.1.2); of one that is not in the roster, its removal (2.5). */
+    /**
+     * Returns the {@code item} element (RFC 6121 2.1.2), or the element for its removal (2.5) if the contact is not in
+     * the roster.
+     */
     Element item() {
         Element.Builder item = Element.of("item", RosterFeature.NAMESPACE).attribute("jid", jid.toString());
         if (!listed) {

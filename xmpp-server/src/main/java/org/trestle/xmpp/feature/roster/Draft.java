@@ -6,13 +6,13 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * What a change would make of two rosters.
+ * The result that a change would have on two rosters.
  *
- * @param acting that of the account whose client or server wants the change
- * @param other that of the contact when it is an account here
- * @param otherFirst whether the clients of the contact hear of it before those of the acting account
- * @param onward stanzas for those who are no accounts here, once the change is made
- * @param refusal why nothing is changed, or null
+ * @param acting the roster of the account that requests the change
+ * @param other the roster of the contact, if it is a local account
+ * @param otherFirst whether the contact's clients are notified before those of the acting account
+ * @param onward the stanzas to route to non-local contacts after the commit
+ * @param refusal the reason why nothing is changed, or null
  */
 record Draft(
         Roster acting,

@@ -14,12 +14,12 @@ import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * A roster goes with its account, in the same command; then its contacts here are no longer subscribed to the account, nor it
- * to them. The leader does it at once, the others a moment later in case that it could not: each step is conditional, and
- * finds nothing to do when it was done.
+ * Cancels the subscriptions between a deleted account and its local contacts. The account's roster is deleted in the
+ * same command as the account. The leader does this immediately, and the other nodes shortly afterwards in case the
+ * leader failed. Each step is conditional, so repeating it has no effect.
  */
 final class EndedAccounts {
-    /** How long the others leave it to the leader. */
+    /** How long the followers wait for the leader to do it. */
     static final Duration PATIENCE = Duration.ofSeconds(3);
 
     private final Cluster cluster;
@@ -34,7 +34,7 @@ final class EndedAccounts {
         this.rosters = rosters;
     }
 
-    /** On the thread that applies the log, which it leaves before it asks and writes. */
+    /** Runs on the thread that applies the log, and moves to another thread before it reads or commits. */
     void changed(@Nullable Row before, @Nullable Row after) {
         if (before == null || after != null || !(Jid.parse(before.key()) instanceof BareJid account)) {
             return;
@@ -60,7 +60,10 @@ final class EndedAccounts {
         }
     }
 
-    /** An account that was made again meanwhile and has to do with this contact keeps what it has. */
+    /**
+     * If the account has been recreated in the meantime and has a subscription with this contact, that subscription is
+     * kept.
+     */
     private CompletionStage<Draft> leave(BareJid other, BareJid account) {
         return rosters.change(other, null, (roster, none) -> {
             if (rosters.of(account).roster().contact(other).state() != State.NONE) {

@@ -9,15 +9,15 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * The contacts of one account, in the order in which they came, and what its clients are told of the change that made it
- * so. Immutable.
+ * The contacts of one account in insertion order, and the notifications for its clients from the change that produced
+ * this version. Immutable.
  */
 final class Roster {
 
     /**
-     * A subscription stanza that the account's clients get with a change (RFC 6121 3.1.6, 3.2.3, 3.3.3).
+     * A subscription stanza that the account's clients receive with a change (RFC 6121 3.1.6, 3.2.3, 3.3.3).
      *
-     * @param from a bare Jid
+     * @param from a bare JID
      */
     record Notice(Presence.Type type, Jid from, Said said) {}
 
@@ -26,7 +26,7 @@ final class Roster {
     private final Map<Jid, Contact> contacts;
     private final List<Notice> notices;
 
-    /** The map is given away. */
+    /** Takes ownership of the map. */
     Roster(Map<Jid, Contact> contacts, List<Notice> notices) {
         this.contacts = contacts;
         this.notices = List.copyOf(notices);
@@ -36,7 +36,7 @@ final class Roster {
         return contacts.values();
     }
 
-    /** What is known of a bare Jid; never null. */
+    /** Returns the record for a bare JID, which is empty if the JID is unknown. */
     Contact contact(Jid jid) {
         Contact contact = contacts.get(jid);
         return contact == null ? Contact.unknown(jid) : contact;
@@ -46,7 +46,7 @@ final class Roster {
         return notices;
     }
 
-    /** The same contacts, and nothing to tell. */
+    /** Returns the same contacts without notifications. */
     Roster quiet() {
         return notices.isEmpty() ? this : new Roster(contacts, List.of());
     }
@@ -74,12 +74,12 @@ final class Roster {
         return contacts == other.contacts || contacts.equals(other.contacts);
     }
 
-    /** How many contacts the account's clients see. */
+    /** Returns the number of roster items that the account's clients see. */
     int items() {
         return (int) contacts.values().stream().filter(Contact::listed).count();
     }
 
-    /** How many have asked and were not answered. */
+    /** Returns the number of pending inbound subscription requests. */
     int requests() {
         return (int) contacts.values().stream()
                 .filter(contact -> contact.state().in())

@@ -19,18 +19,19 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Tells the clients of this node of each change of their rosters, in the order of the log: the subscription stanza, the
- * roster push (RFC 6121 2.1.6), and, to a contact that is subscribed now, or no longer, their presence (3.1.5, 3.2.2). Each
- * node does this for its own sessions, so a change is told everywhere also when the node that made it dies.
+ * Notifies this node's clients of each change to their rosters, in log order. It sends the subscription stanza and the
+ * roster push (RFC 6121 2.1.6), and sends their presence to contacts that have gained or lost a subscription (3.1.5,
+ * 3.2.2). Each node does this for its own sessions, so all clients are notified even if the node that made the change
+ * fails.
  */
 final class RosterChanges {
 
     /**
      * A change of one roster.
      *
-     * @param items as they are pushed
-     * @param gained contacts that are subscribed now
-     * @param lost contacts that are no longer
+     * @param items the items to push
+     * @param gained the contacts that have gained a subscription
+     * @param lost the contacts that have lost their subscription
      */
     private record Difference(
             long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
@@ -49,7 +50,7 @@ final class RosterChanges {
         this.meters = meters;
     }
 
-    /** On the thread that applies the log. */
+    /** Runs on the thread that applies the log. */
     void changed(@Nullable Row before, @Nullable Row after) {
         if (after == null) {
             if (before != null && Jid.parse(before.key()) instanceof BareJid account) {
@@ -69,7 +70,7 @@ final class RosterChanges {
         }
     }
 
-    /** The roster may have changed while the session was between two nodes: then its client gets every item. */
+    /** If the roster changed while the session was moving between nodes, pushes every item to its client. */
     void returned(ClientSession session) {
         Rosters.Held now = rosters.of(session.address().bareJid());
         if (session.isInterested() && session.interested(now.version())) {
@@ -138,8 +139,8 @@ final class RosterChanges {
     }
 
     /**
-     * 2.1.6: one item each. Only the last one has the version of the roster: a client that is cut off before it comes back with
-     * another one, and gets the rest (2.6.3).
+     * Sends one push per item (2.1.6). Only the last push carries the roster's version, so a client that is
+     * disconnected before it reconnects with a different version and receives the whole roster (2.6.3).
      */
     private void push(ClientSession session, Difference difference) {
         int number = 0;

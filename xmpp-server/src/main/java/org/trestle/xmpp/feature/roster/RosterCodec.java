@@ -17,15 +17,15 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * A roster as the value of a replicated row: the contacts, the notices, and then id and language of each request and notice.
- * Rows that end before these have none.
+ * Encodes a roster as a replicated row: the contacts, the notices, and then the ID and language of each request and
+ * notice. The last part is optional.
  */
 final class RosterCodec {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int LISTED = 1;
     private static final int NAMED = 2;
     private static final int APPROVED = 4;
-    // By their place in this list, which only grows.
+    // A type is stored as its index in this list, so entries may only be appended.
     private static final List<Presence.Type> TYPES = List.of(
             Presence.Type.SUBSCRIBE, Presence.Type.SUBSCRIBED, Presence.Type.UNSUBSCRIBE, Presence.Type.UNSUBSCRIBED);
 
@@ -50,7 +50,7 @@ final class RosterCodec {
         });
     }
 
-    /** Of those who have asked, and of the notices, in this order. */
+    /** Returns the content of the pending requests, followed by that of the notices. */
     private static List<Said> said(Collection<Contact> contacts, List<Roster.Notice> notices) {
         List<Said> all = new ArrayList<>();
         for (Contact contact : contacts) {
@@ -81,7 +81,7 @@ final class RosterCodec {
         }
     }
 
-    /** @throws org.trestle.cluster.api.UnreadableException when the bytes are no roster that this version can read */
+    /** @throws org.trestle.cluster.api.UnreadableException if the bytes are not a roster that this version can read */
     static Roster decode(byte[] value) {
         return FORMAT.read(value, in -> {
             int size = in.readInt();

@@ -9,7 +9,10 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
-/** RFC 6121 2 to 4: rosters with versions, subscriptions with pre-approval, and presence for those who are subscribed. */
+/**
+ * Implements RFC 6121 2 to 4: versioned rosters, subscriptions with pre-approval, and presence broadcast to
+ * subscribers.
+ */
 public final class RosterFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:roster";
 

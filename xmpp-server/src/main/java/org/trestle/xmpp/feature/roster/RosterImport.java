@@ -15,21 +15,22 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** Contacts that an operator brings along from another server: many at once, one command a roster. Any thread. */
+/** Imports contacts from another server in bulk, with one command per roster. Thread-safe. */
 public final class RosterImport {
     private final Rosters rosters;
 
-    /** Its changes are told to clients like all others; they are counted nowhere. */
+    /** Clients are notified of imported changes as of any other, but the changes are not counted in the metrics. */
     public RosterImport(Tables tables) {
         rosters = new Rosters(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
     }
 
     /**
-     * Takes those out of {@code wanted} whose rosters would exceed a limit, and their halves in all others: who cannot have a
-     * contact is none of his either. The one with the most contacts goes first, which may make room for the next.
+     * Removes from {@code wanted} the accounts whose rosters would exceed a limit, together with their entries in all
+     * other rosters, so that contacts stay mutual. The account with the most contacts is removed first, which may make
+     * room for the next.
      *
-     * @param wanted the new contacts of each account; each has the account among its own
-     * @return why, by account
+     * @param wanted the new contacts of each account; the relation is symmetric
+     * @return the reason for each removed account
      */
     public Map<BareJid, String> withoutCrowded(Map<BareJid, Set<BareJid>> wanted) {
         Map<BareJid, String> why = new LinkedHashMap<>();
@@ -65,10 +66,10 @@ public final class RosterImport {
     }
 
     /**
-     * Puts these into the roster of the account as subscribed in both directions, with the names and groups that they have
-     * there. The other halves are theirs, so each of them wants the same with this account.
+     * Adds the contacts to the account's roster with the subscription {@code both}, keeping existing names and groups.
+     * The caller must also add the account to each contact's roster.
      *
-     * @return whether it was done; not when the roster would exceed a limit, or the cluster did not take it
+     * @return false if the roster would exceed a limit or the cluster did not commit the change
      */
     public CompletionStage<Boolean> both(BareJid account, Collection<BareJid> contacts) {
         return rosters.change(

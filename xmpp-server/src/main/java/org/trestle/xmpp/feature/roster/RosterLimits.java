@@ -1,17 +1,18 @@
 package org.trestle.xmpp.feature.roster;
 
 /**
- * How big a roster may be; each refusal is counted as {@code xmpp.roster.refused} with the tag {@code limit}.
+ * The limits of a roster. Each refusal is counted in {@code xmpp.roster.refused} with the tag {@code limit}.
  *
- * @param items contacts in the roster of one account
- * @param requests of people who have asked for a subscription and were not answered
- * @param groups that one item is in
- * @param name characters of the name of an item, and of the name of a group
- * @param request bytes of what is said in a request; a longer one is passed on and kept without them
- * @param bytes of one roster as it is replicated
+ * @param items the contacts in one roster
+ * @param requests the pending inbound subscription requests
+ * @param groups the groups of one item
+ * @param name the characters in the name of an item or a group
+ * @param request the bytes of content in a subscription request; a longer request is delivered and stored without its
+ *     content
+ * @param bytes the encoded size of one roster
  */
 record RosterLimits(int items, int requests, int groups, int name, int request, int bytes) {
 
-    /** Two rosters must fit into one command of the cluster, which has 512 KiB. */
+    /** Two rosters must fit into one log command, which is limited to 512 KiB. */
     static final RosterLimits DEFAULT = new RosterLimits(1_000, 200, 20, 256, 4_096, 240 * 1024);
 }

@@ -6,10 +6,10 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Counters of rosters: what was changed, what was sent, and which limit bit. */
+/** Counts roster changes, pushes and refusals. */
 final class RosterMeters {
 
-    /** What was too much. */
+    /** The limit that was exceeded. */
     enum Limit {
         ITEMS,
         REQUESTS,
@@ -47,17 +47,17 @@ final class RosterMeters {
         }
     }
 
-    /** A command went to the leader. */
+    /** Counts a command that was submitted to the leader. */
     void change() {
         changes.increment();
     }
 
-    /** Somebody else had changed one of the rosters meanwhile: it was tried again. */
+    /** Counts a retry after a concurrent change to one of the rosters. */
     void conflict() {
         conflicts.increment();
     }
 
-    /** The cluster did not answer, or somebody else was always faster. */
+    /** Counts a change that timed out or lost every retry to concurrent changes. */
     void failure() {
         failures.increment();
     }
@@ -66,7 +66,7 @@ final class RosterMeters {
         pushes.increment();
     }
 
-    /** A row holds what this version cannot read: it is left as it is. */
+    /** Counts a row that this version cannot decode. The row is left unchanged. */
     void unreadable() {
         unreadable.increment();
     }

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What clients ask of their rosters (RFC 6121 2.2 to 2.5), with the errors of 2.3.3 and 2.5.3. */
+/** Handles clients' roster requests (RFC 6121 2.2 to 2.5), with the errors of 2.3.3 and 2.5.3. */
 final class RosterRequests {
     private final FeatureSite site;
     private final Switchboard switchboard;
@@ -46,7 +46,7 @@ final class RosterRequests {
                 : null;
     }
 
-    /** 2.2, and 2.6 for a client that says which version it has. */
+    /** Returns the roster (RFC 6121 2.2), or an empty result if the client already has the current version (2.6). */
     void get(IqRequest request) {
         FullJid from = asker(request);
         ClientSession session = from == null ? null : session(from);
@@ -65,7 +65,7 @@ final class RosterRequests {
         request.answer(listed(held, known == null ? null : now));
     }
 
-    /** The contacts that a user sees. */
+    /** Returns the roster items that the user sees. */
     static Element listed(Rosters.Held held, @Nullable String version) {
         Element.Builder query = Element.of("query", RosterFeature.NAMESPACE).attribute("ver", version);
         for (Contact contact : held.roster().contacts()) {
@@ -76,14 +76,15 @@ final class RosterRequests {
         return query.build();
     }
 
-    /** 2.3 to 2.5. */
+    /** Adds, updates or removes an item (RFC 6121 2.3 to 2.5). */
     void set(IqRequest request) {
         List<Element> items = request.element().children();
         FullJid from = asker(request);
         Element item = items.size() == 1 ? items.get(0) : null;
         String text = item == null ? null : item.attribute("jid");
         if (from == null || item == null || !item.is("item", RosterFeature.NAMESPACE) || text == null) {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a roster set has one item with a jid"));
+            request.refuse(
+                    StanzaError.of(Condition.BAD_REQUEST, "a roster set must contain exactly one item with a jid"));
             return;
         }
         Jid jid = Jid.parse(text);
@@ -96,7 +97,7 @@ final class RosterRequests {
         }
     }
 
-    /** 2.3, 2.4: a client decides about name and groups only. */
+    /** A client can set only the name and the groups of an item (RFC 6121 2.3, 2.4). */
     private void put(IqRequest request, Jid contact, Element item) {
         List<String> groups = new ArrayList<>();
         for (Element child : item.children()) {
@@ -118,21 +119,22 @@ final class RosterRequests {
 
     private @Nullable StanzaError refusal(@Nullable String name, List<String> groups) {
         if (name != null && name.length() > limits.name()) {
-            return tooMuch(RosterMeters.Limit.NAME, "a name has at most " + limits.name() + " characters");
+            return tooMuch(RosterMeters.Limit.NAME, "a name may have at most " + limits.name() + " characters");
         }
         if (groups.size() > limits.groups()) {
-            return tooMuch(RosterMeters.Limit.GROUPS, "an item is in at most " + limits.groups() + " groups");
+            return tooMuch(RosterMeters.Limit.GROUPS, "an item may be in at most " + limits.groups() + " groups");
         }
         Set<String> distinct = new HashSet<>();
         for (String group : groups) {
             if (group.isEmpty()) {
-                return StanzaError.of(Condition.NOT_ACCEPTABLE, "a group has a name");
+                return StanzaError.of(Condition.NOT_ACCEPTABLE, "a group name must not be empty");
             }
             if (group.length() > limits.name()) {
-                return tooMuch(RosterMeters.Limit.NAME, "a group's name has at most " + limits.name() + " characters");
+                return tooMuch(
+                        RosterMeters.Limit.NAME, "a group name may have at most " + limits.name() + " characters");
             }
             if (!distinct.add(group)) {
-                return StanzaError.of(Condition.BAD_REQUEST, "an item is in a group once");
+                return StanzaError.of(Condition.BAD_REQUEST, "an item must not list a group twice");
             }
         }
         return null;
@@ -143,7 +145,7 @@ final class RosterRequests {
         return StanzaError.of(Condition.NOT_ACCEPTABLE, text);
     }
 
-    /** 2.5: what is removed is no longer subscribed, either way. */
+    /** Removing an item cancels the subscriptions in both directions (RFC 6121 2.5). */
     private void remove(IqRequest request, BareJid account, Jid contact) {
         BareJid other = contact instanceof BareJid bare && site.domains().test(bare.domain()) && !bare.equals(account)
                 ? bare

@@ -18,26 +18,26 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The rosters of all accounts: one replicated row each, so that the version of the row is that of the roster (RFC 6121 2.6).
- * A change is one conditional command for both rosters that it touches; when somebody else was faster it is thought through
- * again with what is there now, so none is lost. Any thread.
+ * Stores the rosters of all accounts, one replicated row each, so that the row's version is the roster version (RFC
+ * 6121 2.6). A change is one conditional command for both affected rosters. After a concurrent change it is recomputed
+ * and retried, so no update is lost. Thread-safe.
  */
 final class Rosters {
-    /** Its rows go with their accounts. */
+    /** Its rows are deleted with their accounts. */
     static final String TABLE = Accounts.BELONGINGS + "rosters";
 
     private static final int CACHE_HEAP_PERCENT = 1;
 
-    /** How often a change is tried. */
+    /** The maximum number of attempts for a change. */
     static final int ATTEMPTS = 50;
 
-    /** Makes a draft from two rosters without notices. */
+    /** Computes an update from two rosters, which have no notices. */
     @FunctionalInterface
     interface Plan {
         Draft draft(Roster acting, Roster other);
     }
 
-    /** A roster and the version of its row; zero when there is none. */
+    /** A roster and the version of its row, which is zero if there is no row. */
     record Held(long version, Roster roster) {}
 
     private static final Held NONE = new Held(Change.ABSENT, Roster.EMPTY);
@@ -55,7 +55,7 @@ final class Rosters {
         this.meters = meters;
     }
 
-    /** What this node knows of it now; empty when there is none, or it cannot be read. */
+    /** Returns this node's current view of the roster. It is empty if the row is missing or unreadable. */
     Held of(BareJid account) {
         Row row = tables.get(TABLE, account.toString());
         if (row == null) {
@@ -65,7 +65,7 @@ final class Rosters {
         return held == null ? new Held(row.version(), Roster.EMPTY) : held;
     }
 
-    /** What the row says; null when it cannot be read. */
+    /** Decodes the row, or returns null if it is unreadable. */
     @Nullable
     Held held(BareJid account, Row row) {
         Held cached = cache.get(account);
@@ -92,8 +92,8 @@ final class Rosters {
     /**
      * Changes one or two rosters.
      *
-     * @param other whose roster is changed with it, or null
-     * @return the draft that was made true, or was refused; never fails
+     * @param other the account whose roster is changed in the same command, or null
+     * @return the update that was committed or refused; the stage never fails
      */
     CompletionStage<Draft> change(BareJid acting, @Nullable BareJid other, Plan plan) {
         return change(acting, other, plan, tables::commit);
@@ -143,7 +143,7 @@ final class Rosters {
                 : commit(committer, built, draft, () -> attempt(acting, other, plan, committer, number + 1), number);
     }
 
-    /** A row to be written, or why it must not be. */
+    /** A row to write, or the reason why it must not be written. */
     private record Write(
             BareJid account,
             byte[] value,
@@ -156,7 +156,9 @@ final class Rosters {
         }
     }
 
-    /** Why this account's roster may not become what {@code change} makes of it, as far as this node knows; null if it may. */
+    /**
+     * Returns the error that applying {@code change} to the account's roster would cause in this node's view, or null.
+     */
     @Nullable
     StanzaError refusal(BareJid account, UnaryOperator<Roster> change) {
         Held held = of(account);
@@ -177,7 +179,7 @@ final class Rosters {
             return tooMuch(RosterMeters.Limit.ITEMS, limits.items() + " contacts");
         }
         if (next.requests() > limits.requests() && next.requests() > before.requests()) {
-            return tooMuch(RosterMeters.Limit.REQUESTS, limits.requests() + " requests that are not answered");
+            return tooMuch(RosterMeters.Limit.REQUESTS, limits.requests() + " pending subscription requests");
         }
         if (bytes > limits.bytes() && bytes > RosterCodec.encode(before).length) {
             return tooMuch(RosterMeters.Limit.BYTES, limits.bytes() + " bytes");
@@ -209,7 +211,7 @@ final class Rosters {
                         return again.attempt();
                     }
                     meters.failure();
-                    return refused(Unwritten.error(failed, "the cluster did not take this change; try again"));
+                    return refused(Unwritten.error(failed, "the cluster did not commit this change; try again"));
                 })
                 .thenCompose(it -> it);
     }

@@ -4,11 +4,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 
-/** What a subscription stanza says beside its type and addresses: whoever gets it later gets it as it was sent. */
+/**
+ * The ID, language and payload of a subscription stanza, which are stored so that it can be delivered later as it was
+ * sent.
+ */
 record Said(@Nullable String id, @Nullable String lang, Payload content) {
     static final Said NOTHING = new Said(null, null, Payload.EMPTY);
 
-    /** Null when it is longer than {@code most} characters and bytes. */
+    /** Returns null if the content is longer than {@code most}. */
     static @Nullable Said of(Presence stanza, int most) {
         String id = stanza.id();
         String lang = stanza.lang();

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.feature.roster;
 
-/** How an account and a contact are subscribed to each other (RFC 6121 A.1), seen from the account. */
+/** The subscription state between an account and a contact (RFC 6121 A.1), from the account's point of view. */
 enum State {
     NONE(false, false, false, false),
     NONE_PENDING_OUT(false, false, true, false),
@@ -26,22 +26,22 @@ enum State {
         this.in = in;
     }
 
-    /** The account gets the contact's presence. */
+    /** Returns whether the account receives the contact's presence. */
     boolean to() {
         return to;
     }
 
-    /** The contact gets the account's presence. */
+    /** Returns whether the contact receives the account's presence. */
     boolean from() {
         return from;
     }
 
-    /** The account has asked and was not answered. */
+    /** Returns whether the account's subscription request is pending. */
     boolean out() {
         return out;
     }
 
-    /** The contact has asked and was not answered. */
+    /** Returns whether the contact's subscription request is pending. */
     boolean in() {
         return in;
     }
@@ -70,7 +70,7 @@ enum State {
         return from ? "from" : "none";
     }
 
-    /** Its four answers as the bits 0 to 3: how it is written. */
+    /** Returns the stored form: the four flags as bits 0 to 3. */
     int bits() {
         return bits(to, from, out, in);
     }
@@ -82,7 +82,7 @@ enum State {
                 return state;
             }
         }
-        throw new IllegalArgumentException("no state of a subscription has the bits " + bits);
+        throw new IllegalArgumentException("no subscription state has the bits " + bits);
     }
 
     private static State of(boolean to, boolean from, boolean out, boolean in) {

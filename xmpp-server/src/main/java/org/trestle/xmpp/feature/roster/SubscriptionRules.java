@@ -23,9 +23,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Presence by roster: whom an account's presence is for, whose it asks for, and what subscription stanzas change. Both
- * rosters of two accounts here change in one command, so the stanza between them is never sent: their clients get it with
- * the change (see {@link RosterChanges}).
+ * Broadcasts and probes presence according to the roster, and applies subscription stanzas. The rosters of two local
+ * accounts change in one command, so the subscription stanza between them is never routed; their clients receive it
+ * with the change (see {@link RosterChanges}).
  */
 final class SubscriptionRules implements PresenceRules {
     private final Directory directory;
@@ -64,7 +64,10 @@ final class SubscriptionRules implements PresenceRules {
         return rosters.of(account).roster().contact(watcher.bare()).state().from();
     }
 
-    /** 4.2.2, 4.4.2, 4.5.2; and at first 4.3.1, and the requests that wait for an answer (3.1.3, 3.1.2). */
+    /**
+     * Broadcasts presence (RFC 6121 4.2.2, 4.4.2, 4.5.2). Initial presence also sends probes (4.3.1) and the pending
+     * subscription requests (3.1.2, 3.1.3).
+     */
     @Override
     public void announced(ClientSession session, Presence presence, boolean initial) {
         BareJid account = session.address().bareJid();
@@ -99,7 +102,10 @@ final class SubscriptionRules implements PresenceRules {
         return jid instanceof BareJid && domains.test(jid.domain());
     }
 
-    /** The directory knows who is available: only those are asked, each directly, and nobody else says that it is not. */
+    /**
+     * Probes a contact. For a local account, only the resources that the directory lists as available are probed, each
+     * directly, and no unavailable presence is generated for the others.
+     */
     private void ask(ClientSession session, Jid contact) {
         if (!(contact instanceof BareJid account) || !isAccount(contact)) {
             switchboard.route(Presence.of(Presence.Type.PROBE, session.address(), contact), session);
@@ -171,7 +177,7 @@ final class SubscriptionRules implements PresenceRules {
         return new Draft(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
     }
 
-    /** Whether there is an account of this name; to the sender it makes no difference (RFC 6121 8.5.1). */
+    /** Returns whether the account exists. The sender must not be able to tell (RFC 6121 8.5.1). */
     private boolean exists(BareJid account) {
         String key = account.toString();
         return accounts.exists(key)
@@ -188,7 +194,7 @@ final class SubscriptionRules implements PresenceRules {
         return said;
     }
 
-    /** Subscriptions and probes from those who are no accounts here: components, and users behind them. */
+    /** Handles subscriptions and probes from senders that are not local accounts: components and their users. */
     boolean inbound(Presence presence, BareJid account, @Nullable Source sender) {
         Jid from = presence.from();
         if (from == null) {
@@ -230,7 +236,10 @@ final class SubscriptionRules implements PresenceRules {
         }
     }
 
-    /** 4.3.2: of an account that has no available resource the server answers; the others answer themselves. */
+    /**
+     * The server answers a probe for an account without an available resource; available resources answer it themselves
+     * (RFC 6121 4.3.2).
+     */
     private boolean probed(Jid from, BareJid account, @Nullable Source sender) {
         Contact contact = rosters.of(account).roster().contact(from.bare());
         if (contact.state().from()) {

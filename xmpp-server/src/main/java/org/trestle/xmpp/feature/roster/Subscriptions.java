@@ -4,36 +4,36 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
-/** What a subscription stanza changes (RFC 6121 3 and appendix A), as functions of what was there. */
+/** The state transitions of subscription stanzas (RFC 6121 3 and appendix A), as pure functions. */
 final class Subscriptions {
 
     /**
-     * What becomes of a stanza that an account sends or gets.
+     * The effect of a stanza that an account sends or receives.
      *
-     * @param contact what the account knows of the other one afterwards
+     * @param contact the account's record of the contact afterwards
      * @param goesOn whether the stanza is routed to the contact, or delivered to the account's clients
-     * @param answer what the server answers for the account, or null
+     * @param answer the type of the server's reply on behalf of the account, or null
      */
     record Step(Contact contact, boolean goesOn, Presence.@Nullable Type answer) {}
 
     /**
-     * A roster that a stanza has come to.
+     * A roster after it has received a subscription stanza.
      *
-     * @param roster with the notice for its account's clients when they get the stanza
-     * @param answer what the server answers for the account, or null
+     * @param roster includes the notice for the account's clients if the stanza is delivered to them
+     * @param answer the type of the server's reply on behalf of the account, or null
      */
     record Received(Roster roster, Presence.@Nullable Type answer) {}
 
     private Subscriptions() {}
 
-    /** It comes from a contact to the account of this roster. */
+    /** Applies a stanza from a contact to the account's roster. */
     static Received received(Roster roster, Jid from, Presence.Type type, Said said) {
         Step step = inbound(roster.contact(from), type, said);
         Roster next = roster.with(step.contact());
         return new Received(step.goesOn() ? next.with(new Roster.Notice(type, from, said)) : next, step.answer());
     }
 
-    /** A client of the account sends it (A.2). */
+    /** Applies a stanza that one of the account's clients sends (A.2). */
     static Step outbound(Contact contact, Presence.Type type) {
         State state = contact.state();
         return switch (type) {
@@ -46,11 +46,11 @@ final class Subscriptions {
                         state.from() || state.in(),
                         null);
             case AVAILABLE, UNAVAILABLE, ERROR, PROBE ->
-                throw new IllegalArgumentException(type + " subscribes nobody");
+                throw new IllegalArgumentException(type + " is not a subscription type");
         };
     }
 
-    /** A.2.3, and what is approved before it was asked for (3.4.2). */
+    /** Approves a request (A.2.3), or pre-approves it if none is pending (3.4.2). */
     private static Step approve(Contact contact) {
         State state = contact.state();
         if (state.in()) {
@@ -59,7 +59,7 @@ final class Subscriptions {
         return new Step(state.from() ? contact : contact.inRoster().approved(true), false, null);
     }
 
-    /** It comes from the contact (A.3). */
+    /** Applies a stanza that the contact sends (A.3). */
     static Step inbound(Contact contact, Presence.Type type, Said said) {
         State state = contact.state();
         return switch (type) {
@@ -70,11 +70,14 @@ final class Subscriptions {
             case UNSUBSCRIBED ->
                 new Step(contact.with(state.withTo(false).withOut(false)), state.to() || state.out(), null);
             case AVAILABLE, UNAVAILABLE, ERROR, PROBE ->
-                throw new IllegalArgumentException(type + " subscribes nobody");
+                throw new IllegalArgumentException(type + " is not a subscription type");
         };
     }
 
-    /** 3.1.3: whoever is subscribed, or was approved, is told so at once; the first request is kept. */
+    /**
+     * A contact that is already subscribed or pre-approved is confirmed immediately. Of several requests, the first is
+     * stored (3.1.3).
+     */
     private static Step asked(Contact contact, Said said) {
         State state = contact.state();
         if (state.from()) {

@@ -1,7 +1,6 @@
 /**
- * Rosters, subscriptions and whom presence is for (RFC 6121 2 to 4). Decides what an account's replicated roster looks like
- * after each change, who is pushed that change, and who gets, asks for and may see presence. Imports feature and below, and
- * cluster.api.
+ * Implements rosters, subscriptions and presence broadcast (RFC 6121 2 to 4). It computes an account's replicated
+ * roster after each change, pushes the change, and decides who receives, probes and may see presence.
  */
 @NullMarked
 package org.trestle.xmpp.feature.roster;

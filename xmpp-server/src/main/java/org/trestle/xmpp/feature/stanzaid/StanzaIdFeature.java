@@ -15,9 +15,9 @@ import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * XEP-0359: a normal or chat message that an account may get to see more than once gets an id by that account, the same for
- * all its resources, for copies and for the offline store. The id is appended to the bytes of the message; only one that
- * already has an ID is parsed.
+ * Implements XEP-0359. A normal or chat message that an account may see more than once gets an ID by that account,
+ * which is the same for all its resources, for carbons and in the offline store. The ID is appended to the bytes of the
+ * message; only a message that already has an ID is parsed.
  */
 public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
     static final String NAMESPACE = "urn:xmpp:sid:0";
@@ -89,7 +89,7 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
 
     private static Payload appended(Payload content, BareJid account, ObjIntConsumer<byte[]> id) {
         byte[] before = content.bytes();
-        // A bare Jid has no character that would have to be escaped in an attribute.
+        // A bare JID contains no character that must be escaped in an attribute.
         byte[] by = account.toString().getBytes(StandardCharsets.UTF_8);
         byte[] bytes =
                 new byte[before.length + START.length + UnguessableIds.LENGTH + BY.length + by.length + END.length];

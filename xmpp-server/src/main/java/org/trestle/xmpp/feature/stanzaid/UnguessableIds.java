@@ -6,9 +6,9 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 
-/** Ids of 96 random bits, in base64 for URLs. Random bytes are fetched for many at once, by each thread for itself. */
+/** Generates IDs of 96 random bits in URL-safe Base64. Each thread fetches random bytes for many IDs at once. */
 final class UnguessableIds {
-    /** Characters of an id. */
+    /** The length of an ID in characters. */
     static final int LENGTH = 16;
 
     private static final int BYTES = LENGTH * 6 / 8;

@@ -1,6 +1,6 @@
 /**
- * Unique and Stable Stanza IDs (XEP-0359): decides by what id an account knows a message, and takes out what only poses as
- * one. Imports feature and below.
+ * Implements Unique and Stable Stanza IDs (XEP-0359). It assigns the ID by which an account knows a message, and
+ * removes forged IDs.
  */
 @NullMarked
 package org.trestle.xmpp.feature.stanzaid;

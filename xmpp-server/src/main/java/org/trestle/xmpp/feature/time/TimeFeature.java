@@ -8,7 +8,7 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0202: the wall clock of this node, in UTC; where the node stands is nobody's business. */
+/** Implements XEP-0202. It reports this node's clock in UTC, and does not reveal the node's time zone. */
 public final class TimeFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:time";
 

@@ -1,4 +1,4 @@
-/** XEP-0202: what time it is at the server. Imports the feature port. */
+/** Implements XEP-0202, which reports the server's time. */
 @NullMarked
 package org.trestle.xmpp.feature.time;
 

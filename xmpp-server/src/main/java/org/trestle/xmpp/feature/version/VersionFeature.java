@@ -7,7 +7,7 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0092: name and version; never the operating system. */
+/** Implements XEP-0092. It reports the name and version, but never the operating system. */
 public final class VersionFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:version";
 

@@ -1,4 +1,4 @@
-/** Software Version (XEP-0092): decides what this program calls itself. Imports feature and below. */
+/** Implements Software Version (XEP-0092), which reports the name and version of this program. */
 @NullMarked
 package org.trestle.xmpp.feature.version;
 
