@@ -25,7 +25,7 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     /** Connections that the kernel keeps until they are accepted. Beyond this it drops packets, and clients wait for seconds. */
     public static final int BACKLOG = 4096;
 
-    /** Netty's default of 16 cannot keep up with a flood while the event loop is busy, so the excess would not be refused quickly. */
+    /** Fewer cannot keep up with a flood while the event loop is busy, so the excess would not be refused quickly. */
     private static final int ACCEPTS_PER_TURN = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptGuard.class);
@@ -40,7 +40,10 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
 
     /** Returns the allocator that sets how many connections a listening channel accepts in one turn of its loop. */
     public static RecvByteBufAllocator batches() {
-        return new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTS_PER_TURN);
+        // With epoll, netty's guess that no more data is waiting would end every turn after one connection.
+        ServerChannelRecvByteBufAllocator allocator = new ServerChannelRecvByteBufAllocator();
+        allocator.respectMaybeMoreData(false).maxMessagesPerRead(ACCEPTS_PER_TURN);
+        return allocator;
     }
 
     @Override

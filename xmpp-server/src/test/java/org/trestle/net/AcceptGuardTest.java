@@ -6,9 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -65,5 +77,48 @@ final class AcceptGuardTest {
         port.pipeline().fireExceptionCaught(new IllegalStateException("a mistake"));
         assertThrows(IllegalStateException.class, port::checkException);
         assertTrue(port.config().isAutoRead());
+    }
+
+    @Test
+    void aListenerAcceptsItsWholeBacklogInOneTurn() throws Exception {
+        EventLoopGroup group = Transports.group(1, "accept-test");
+        CompletableFuture<Integer> firstBatch = new CompletableFuture<>();
+        List<Socket> clients = new ArrayList<>();
+        try {
+            Channel listener = new ServerBootstrap()
+                    .group(group)
+                    .channel(Transports.serverChannel(group))
+                    .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                    .option(ChannelOption.AUTO_READ, false)
+                    .handler(new ChannelInboundHandlerAdapter() {
+                        private int accepted;
+
+                        @Override
+                        public void channelRead(ChannelHandlerContext context, Object connection) {
+                            accepted++;
+                            ((Channel) connection).unsafe().closeForcibly();
+                        }
+
+                        @Override
+                        public void channelReadComplete(ChannelHandlerContext context) {
+                            firstBatch.complete(accepted);
+                        }
+                    })
+                    .childHandler(new ChannelInboundHandlerAdapter())
+                    .bind(InetAddress.getLoopbackAddress(), 0)
+                    .sync()
+                    .channel();
+            for (int i = 0; i < 50; i++) {
+                clients.add(new Socket(
+                        InetAddress.getLoopbackAddress(), ((InetSocketAddress) listener.localAddress()).getPort()));
+            }
+            listener.config().setAutoRead(true);
+            assertEquals(50, firstBatch.get(90, TimeUnit.SECONDS));
+        } finally {
+            for (Socket client : clients) {
+                client.close();
+            }
+            group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
     }
 }

@@ -115,15 +115,20 @@ public final class HandshakeGate {
      * it allocates anything for the connection.
      */
     public boolean refuses(InetSocketAddress peer, boolean tlsCompleted) {
+        return refuses(peer, tlsCompleted, 0);
+    }
+
+    /** Like the other form, after {@code ahead} accepted connections that are expected to request a slot as new logins. */
+    public boolean refuses(InetSocketAddress peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {
             if (queued == 0) {
                 return false;
             }
         }
         String address = Subscriber.of(peer);
-        HandshakeQueue queue = queue(preference(peer, address, tlsCompleted));
+        Preference preference = preference(peer, address, tlsCompleted);
         synchronized (lock) {
-            if (queue.hasRoom(address)) {
+            if (queue(preference).hasRoom(address, preference == Preference.NEW ? ahead : 0)) {
                 return false;
             }
         }
@@ -146,7 +151,7 @@ public final class HandshakeGate {
             admitted = queued == 0 && hasSlot(now);
             if (admitted) {
                 takeSlot(handshake, now);
-            } else if (queue(handshake.preference).hasRoom(address)) {
+            } else if (queue(handshake.preference).hasRoom(address, 0)) {
                 enqueue(handshake, now);
                 return handshake;
             }

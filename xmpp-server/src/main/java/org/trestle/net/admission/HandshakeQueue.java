@@ -19,9 +19,10 @@ final class HandshakeQueue {
         this.capacity = capacity;
     }
 
-    boolean hasRoom(String address) {
-        return waiting.size() < capacity / 2
-                || (waiting.size() < capacity && perAddress.getOrDefault(address, 0) < FAIR_SHARE);
+    /** @param ahead handshakes that are expected to enter the queue first */
+    boolean hasRoom(String address, int ahead) {
+        int size = waiting.size() + ahead;
+        return size < capacity / 2 || (size < capacity && perAddress.getOrDefault(address, 0) < FAIR_SHARE);
     }
 
     void add(Handshake handshake) {

@@ -32,6 +32,14 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     private final ByteBuffer stream = ByteBuffer.allocateDirect(STREAM.length).put(STREAM);
     private final ByteBuffer alert;
 
+    /**
+     * The connections passed on in this batch of accepts and in the previous one. They may not have reached the queue yet, and would
+     * otherwise all be promised its last free place.
+     */
+    private int passed;
+
+    private int passedBefore;
+
     EarlyRefusal(HandshakeGate gate) {
         this.gate = gate;
         ByteBuf bytes = TlsRefusal.alert();
@@ -47,11 +55,19 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object accepted) {
         if (accepted instanceof UnixChannel client
                 && client.remoteAddress() instanceof InetSocketAddress peer
-                && gate.refuses(peer, false)) {
+                && gate.refuses(peer, false, passed + passedBefore)) {
             refuse(client, client.fd());
         } else {
+            passed++;
             context.fireChannelRead(accepted);
         }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        passedBefore = passed;
+        passed = 0;
+        context.fireChannelReadComplete();
     }
 
     private void refuse(Channel client, FileDescriptor socket) {

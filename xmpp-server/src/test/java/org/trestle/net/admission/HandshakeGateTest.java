@@ -74,6 +74,9 @@ final class HandshakeGateTest {
         advance(Duration.ZERO);
         assertEquals("admitted", state(all.get(2)));
         assertFalse(gate.refuses(peer(5), false));
+        begin(gate, 6);
+        assertFalse(gate.refuses(peer(5), false));
+        assertTrue(gate.refuses(peer(5), false, 1), "an accepted connection will take the last place");
     }
 
     @Test
