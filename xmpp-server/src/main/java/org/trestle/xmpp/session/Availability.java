@@ -3,9 +3,9 @@ package org.trestle.xmpp.session;
 import org.trestle.cluster.api.Binding;
 
 /**
- * What a session publishes in the directory: nothing while it is only connected; one byte of priority (RFC 6121 4.7.2.3)
- * once it is available; and a second byte of flags when there are any. A later version may add bytes, which this one
- * ignores.
+ * Encodes the attributes that a session publishes in the directory. They are empty while the session is connected but
+ * not available. An available session publishes one byte of priority (RFC 6121 4.7.2.3), and a second byte holds flags
+ * if any are set. Later releases may append bytes, which this release ignores.
  */
 public final class Availability {
     /** The lowest priority (RFC 6121 4.7.2.3). */
@@ -15,7 +15,7 @@ public final class Availability {
     public static final int HIGHEST = 127;
 
     private static final int CARBONS = 1;
-    /** Only the flags count: the session is connected and not available. */
+    /** Marks a session that is not available, so its priority byte has no meaning. */
     private static final int ABSENT = 2;
 
     private static final byte[] CONNECTED = new byte[0];
@@ -32,7 +32,9 @@ public final class Availability {
         return new byte[] {(byte) priority};
     }
 
-    /** The same availability of a session that wants copies of its account's messages, or does not. */
+    /**
+     * Returns the attributes with the Message Carbons flag (XEP-0280) set or cleared. The availability is unchanged.
+     */
     public static byte[] withCopies(byte[] attributes, boolean copies) {
         boolean available = isAvailable(attributes);
         if (!copies) {
@@ -41,7 +43,7 @@ public final class Availability {
         return available ? new byte[] {attributes[0], CARBONS} : new byte[] {0, CARBONS | ABSENT};
     }
 
-    /** Whether the session takes part in the delivery to its bare Jid. */
+    /** Returns whether the session is eligible for stanzas addressed to its bare JID. */
     public static boolean isAvailable(Binding binding) {
         return isAvailable(binding.attributes());
     }
@@ -56,7 +58,7 @@ public final class Availability {
         return isAvailable(attributes) ? attributes[0] : Integer.MIN_VALUE;
     }
 
-    /** Whether the session wants copies of what others of its account send and receive (XEP-0280). */
+    /** Returns whether the session has enabled Message Carbons (XEP-0280). */
     public static boolean wantsCopies(Binding binding) {
         byte[] attributes = binding.attributes();
         return attributes.length > 1 && (attributes[1] & CARBONS) != 0;

@@ -7,13 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Who asks one endpoint to send no more, and for how long it obeys. Reading stops while anybody asks, but not for longer than
- * {@link SessionLimits#hold}: after that it goes on, because the endpoint may have many receivers of which one is slow. What
- * was used of that time comes back at a tenth of the pace, so a source is never stopped for more than about a tenth of its
- * time by receivers that do not read, however many they are. Confined to the loop of the endpoint.
+ * Pauses reading from one endpoint on behalf of slow recipients.
+ *
+ * <p>Reading is paused while at least one recipient requests it, but for no longer than {@link SessionLimits#hold},
+ * because the endpoint may have many recipients of which only one is slow. This allowance is replenished at a tenth of
+ * the rate at which it is spent, so any number of slow recipients can pause a sender for at most about a tenth of the
+ * time. Confined to the event loop of the endpoint.
  */
 final class Backpressure {
-    /** How much slower than it is spent the time comes back. */
+    /** The allowance is replenished this many times more slowly than it is spent. */
     private static final int REGAIN = 10;
 
     private final Endpoint endpoint;
@@ -33,7 +35,7 @@ final class Backpressure {
         this.counted = context.nanos();
     }
 
-    /** Whether reading is stopped. */
+    /** Returns whether reading is paused. */
     boolean isStopped() {
         return stopped;
     }
@@ -50,14 +52,16 @@ final class Backpressure {
         }
     }
 
-    /** Forgets holders that asked longer ago than that: the word of another node to go on can be lost. */
+    /**
+     * Removes pause requests made before {@code nanos}, because another node's request to resume reading can be lost.
+     */
     void forgetBefore(long nanos) {
         if (!holders.isEmpty() && holders.values().removeIf(since -> since - nanos < 0) && holders.isEmpty()) {
             goOn();
         }
     }
 
-    /** The endpoint is gone. */
+    /** Discards all pause requests when the endpoint's stream has closed. */
     void clear() {
         holders.clear();
         stopped = false;
@@ -66,7 +70,7 @@ final class Backpressure {
 
     private void stop() {
         settle();
-        // Less than that is not worth two changes of the socket's interest.
+        // A shorter pause is not worth changing the socket's interest set twice.
         if (left < most / REGAIN) {
             context.meters().notHeld();
             return;
@@ -77,7 +81,10 @@ final class Backpressure {
         endpoint.reading(false);
     }
 
-    /** A timer that was cancelled too late finds that there is time left. */
+    /**
+     * Ends the pause if the allowance is used up. A timer that fires despite its cancellation finds time left and does
+     * nothing.
+     */
     private void expired() {
         if (stopped) {
             settle();

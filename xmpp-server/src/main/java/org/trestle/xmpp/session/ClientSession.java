@@ -28,13 +28,14 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * One bound resource (RFC 6120 7, RFC 6121 4). Stamps what the client sends with its address, and treats what has no receiver
- * (RFC 6120 10.3). Its presence is {@link OwnPresence}; that it can outlive its stream is {@link Resumption}.
+ * The session of one bound resource (RFC 6120 7, RFC 6121 4). It stamps the client's stanzas with its full JID and
+ * handles those without a {@code to} address (RFC 6120 10.3). {@link OwnPresence} manages its presence, and
+ * {@link Resumption} lets it outlive its stream.
  */
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
-    /** How long a client may take to send again what was not acknowledged. */
+    /** How long after a migration the client may still be resending unacknowledged stanzas. */
     private static final Duration AGAIN = Duration.ofSeconds(30);
 
     private static final CompletableFuture<Void> RESTORED = CompletableFuture.completedFuture(null);
@@ -80,7 +81,9 @@ public final class ClientSession extends Endpoint {
         return query;
     }
 
-    /** The entry of the directory was seen: when it is not there any more somebody else has taken it out. */
+    /**
+     * Records that the session's directory entry exists. If the entry is missing later, someone else has removed it.
+     */
     void bound() {
         bound = true;
     }
@@ -89,12 +92,12 @@ public final class ClientSession extends Endpoint {
         return bound;
     }
 
-    // What the client sends.
+    // Stanzas from the client.
 
     @Override
     public void stanza(Stanza stanza) {
         if (resumption.isEnabled() && (isParting() || mayBeElsewhere())) {
-            return; // it was told what was taken before, and sends this again
+            return; // The client already has its final handled count and will resend this stanza.
         }
         if (!isClosed()) {
             take(stanza);
@@ -102,7 +105,10 @@ public final class ClientSession extends Endpoint {
         resumption.taken().add();
     }
 
-    /** Whoever goes on with the session elsewhere would take the same stanza again. */
+    /**
+     * Returns whether another node may continue this session and would handle the same stanza again. If this node's
+     * lease has expired, the connection is also closed.
+     */
     private boolean mayBeElsewhere() {
         if (!doubtful
                 && isResumable()
@@ -110,7 +116,8 @@ public final class ClientSession extends Endpoint {
                 && context().copies().mayBeElsewhere()) {
             doubtful = true;
             loop().execute(
-                            () -> { // the stream still hands over what it has read
+                            () -> { // Deferred, because the stream is still dispatching stanzas that it has already
+                                // read.
                                 cut();
                                 doubtful = false;
                             });
@@ -144,15 +151,15 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * By this number the session knows the stanza that it is sending, so that it can be told from one that is sent again by another
-     * node; 0 when nobody asks. On the loop.
+     * Returns the sequence number of the stanza being handled, by which recipients detect a duplicate that is resent
+     * through another node. It is 0 if failover is not possible. Runs on the session's event loop.
      */
     @Override
     public int number() {
         return context().copies().supportsFailover() ? resumption.taken().number() : 0;
     }
 
-    /** Sends a stanza in the name of this resource. */
+    /** Routes a stanza with this resource as its sender. */
     void route(Stanza stanza) {
         context().switchboard().route(stanza.withFrom(jid), this);
     }
@@ -181,9 +188,12 @@ public final class ClientSession extends Endpoint {
         }
     }
 
-    // What others ask of it.
+    // Operations for the router and features.
 
-    /** RFC 6121 4.3.2: those who may know that it is available are answered; to others this session does not exist. */
+    /**
+     * Answers a presence probe if its sender is authorized to see this session's presence, and ignores it otherwise
+     * (RFC 6121 4.3.2).
+     */
     @Override
     public Delivery probed(Presence probe, @Nullable Source source) {
         if (isClosed()) {
@@ -193,45 +203,57 @@ public final class ClientSession extends Endpoint {
         return Delivery.TAKEN;
     }
 
-    /** The last presence for everybody; null when the session is not available. On the loop. */
+    /**
+     * Returns the last broadcast presence, or null if the session is not available. Runs on the session's event loop.
+     */
     public @Nullable Presence presence() {
         return own.last();
     }
 
-    /** Whether this address was told directly that the session is available. On the loop. */
+    /**
+     * Returns whether the session has sent directed available presence to this address. Runs on the session's event
+     * loop.
+     */
     public boolean hasTold(Jid to) {
         return own.hasTold(to);
     }
 
-    /** Tells those who match no more, for they are said goodbye; returns who they are. On the loop. */
+    /**
+     * Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence.
+     * Runs on the session's event loop.
+     */
     public Set<Jid> forget(Predicate<Jid> whom) {
         return own.forget(whom);
     }
 
     /**
-     * Whether this resource gets copies of what others of its account send and receive (XEP-0280), as the whole cluster will
-     * know once the result is there. On the loop.
+     * Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. Runs on
+     * the session's event loop.
      */
     public CompletionStage<Void> copies(boolean wanted) {
         return own.copies(wanted);
     }
 
-    /** A feature remembers this word, its namespace, of the session. On the loop. */
+    /**
+     * Sets a replicated flag on the session. Features use their namespace as the flag. Runs on the session's event
+     * loop.
+     */
     public void mark(String word) {
         if (marks.add(word)) {
             changed();
         }
     }
 
-    /** Whether a feature remembers this word of the session. On the loop. */
+    /** Returns whether {@link #mark} has set this flag. Runs on the session's event loop. */
     public boolean isMarked(String word) {
         return marks.contains(word);
     }
 
     /**
-     * The client has the roster of this version, or gets what leads to it (RFC 6121 2.2: an interested resource). On the loop.
+     * Records that the client has this roster version or is being sent the pushes that lead to it, which makes it an
+     * interested resource (RFC 6121 2.2). Runs on the session's event loop.
      *
-     * @return whether it had asked for its roster before, and has an older version of it
+     * @return whether the client had already requested its roster and has an older version
      */
     public boolean interested(long version) {
         boolean pushed = isInterested() && rosterVersion < version;
@@ -242,12 +264,12 @@ public final class ClientSession extends Endpoint {
         return pushed;
     }
 
-    /** Whether it has asked for its roster. On the loop. */
+    /** Returns whether the client has requested its roster. Runs on the session's event loop. */
     public boolean isInterested() {
         return rosterVersion >= 0;
     }
 
-    /** The message of the day, once a session, as a headline of the domain (RFC 6121 5.2.2). */
+    /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */
     void greet() {
         String text = sessions.messageOfTheDay();
         if (text != null && !greeted) {
@@ -257,24 +279,25 @@ public final class ClientSession extends Endpoint {
         greeted = true;
     }
 
-    // A Jid that was that of a session on another node.
+    // Ordering after the full JID was rebound from another node.
 
-    /** Called before anything is delivered. */
+    /** Records that this session replaces one on another node. Must be called before anything is delivered. */
     void tookOver() {
         takeOver = new TakeOver(context().nanos());
     }
 
     /**
-     * Whether a stanza that was sent after this session would be delivered behind a later one of the same sender. On the loop.
+     * Returns whether a forwarded stanza would be delivered after a later stanza of the same sender. Runs on the
+     * session's event loop.
      *
-     * @param hops how often it was sent after its receiver, or came from another node
+     * @param hops how often the stanza was rerouted or received from another node
      */
     public boolean isOvertaken(Stanza stanza, int hops) {
         TakeOver known = takeOver;
         return known != null && known.isOvertaken(stanza.from(), hops);
     }
 
-    // One node after the other.
+    // Replication and migration between nodes.
 
     @Override
     public boolean isNew(String sender, int number) {
@@ -293,12 +316,15 @@ public final class ClientSession extends Endpoint {
         resumption.report().fromLog(0, 0);
     }
 
-    /** The client was told whose presence this is. On the loop. */
+    /**
+     * Replicates that the client has received available or unavailable presence from a sender. Runs on the session's
+     * event loop.
+     */
     public void present(boolean available, Jid who, String session) {
         resumption.report().present(available, who, session);
     }
 
-    /** Something that lasts is another. */
+    /** Accounts for and replicates a change of the {@link SessionState}. */
     void changed() {
         stateChanged();
         resumption.report().changed();
@@ -325,14 +351,14 @@ public final class ClientSession extends Endpoint {
                 own.directed());
     }
 
-    /** Tells the heir, see {@link Copies#touched}. */
+    /** Writes the pending changes for the standby; see {@link Copies#touched}. */
     public void report() {
         if (!isClosed()) {
             resumption.writeReport();
         }
     }
 
-    /** All that another node needs to go on with it. On the loop. */
+    /** Returns a snapshot from which another node can continue the session. Runs on the session's event loop. */
     public SessionCopy copy() {
         return resumption.copy();
     }
@@ -382,7 +408,7 @@ public final class ClientSession extends Endpoint {
         }
     }
 
-    /** Whether the heir is told of it. On the loop. */
+    /** Returns whether the session's changes are being replicated to the standby. Runs on the session's event loop. */
     public boolean isTold() {
         return resumption.report().isTold();
     }
@@ -392,7 +418,10 @@ public final class ClientSession extends Endpoint {
         return resumption.isResumable();
     }
 
-    /** The session goes on elsewhere: it ends here without a word to anybody. On the loop. */
+    /**
+     * Closes the local session after it has moved to another node. It keeps its directory entry, and its queued stanzas
+     * are not rerouted. Runs on the session's event loop.
+     */
     public void giveAway() {
         givenAway = true;
         superseded = true;
@@ -407,7 +436,7 @@ public final class ClientSession extends Endpoint {
         closed();
     }
 
-    /** The connection is closed as if it were lost. Any thread. */
+    /** Closes the connection without a stream error, as if the network had failed. Thread-safe. */
     void cut() {
         onLoop(() -> {
             if (isArriving()) {
@@ -429,7 +458,10 @@ public final class ClientSession extends Endpoint {
         resumption.awaitCopy();
     }
 
-    /** Whether the session has come from another node a moment ago: its client sends what that one may have taken already. */
+    /**
+     * Returns whether the session has recently migrated here, so that its client may resend stanzas that the previous
+     * node already handled.
+     */
     public boolean hasReturned() {
         return returned && context().nanos() - returnedAt < AGAIN.toNanos();
     }
@@ -456,7 +488,7 @@ public final class ClientSession extends Endpoint {
         restored.complete(null);
     }
 
-    // One stream after the other (XEP-0198).
+    // Resumption on a new stream (XEP-0198).
 
     Duration resumable() {
         return sessions.resumable(jid.bareJid());
@@ -482,12 +514,16 @@ public final class ClientSession extends Endpoint {
         return !resumption.isAway();
     }
 
-    /** Whether the session has no connection and waits for one. Any thread. */
+    /** Returns whether the session has lost its connection and is waiting to be resumed. Thread-safe. */
     public boolean isWaiting() {
         return resumption.isAway();
     }
 
-    /** Goes on with another stream; {@code acknowledged}: how many stanzas the client has. On the loop of both. */
+    /**
+     * Resumes the session on another stream. Runs on the event loop that the session and that stream share.
+     *
+     * @param acknowledged the number of stanzas that the client has received
+     */
     ResumeResult resume(XmppStream other, int acknowledged) {
         if (isSuperseded()) {
             return new ResumeResult.NotNow();
@@ -504,20 +540,27 @@ public final class ClientSession extends Endpoint {
         return result;
     }
 
-    /** The count of stanzas that a client who comes too late may ask for; null when it could not have resumed. */
+    /**
+     * Returns the handled count to report to a client that tries to resume too late, or null if the session is not
+     * resumable.
+     */
     @Nullable
     Integer taken() {
         return resumption.isResumable() ? resumption.handled() : null;
     }
 
-    /** How many stanzas were sent to the client, to be asked for with {@link #hasRead}. On the loop. */
+    /**
+     * Returns the number of stanzas sent to the client, for use with {@link #hasRead}. Runs on the session's event
+     * loop.
+     */
     public int sent() {
         return resumption.sent();
     }
 
     /**
-     * Whether the client has read the first {@code count} stanzas, as far as it can be told without a question: it has acknowledged
-     * them, or, when it acknowledges nothing, has said something after {@code moment}. On the loop.
+     * Returns whether the client appears to have read the first {@code count} stanzas, without asking it. With stream
+     * management, it must have acknowledged them; otherwise it must have sent something after {@code moment}. Runs on
+     * the session's event loop.
      */
     public boolean hasRead(int count, long moment) {
         return resumption.isEnabled() ? resumption.has(count) : hasSpokenSince(moment);
@@ -597,7 +640,7 @@ public final class ClientSession extends Endpoint {
         }
         Instant until = stream().validUntil();
         if (until != null && isConnected() && !context().timers().now().isBefore(until)) {
-            // The stream is over and not what is done on it: with another certificate the session can go on (4.9.3.16).
+            // Only the stream ends. The client can resume the session with a new certificate (RFC 6120 4.9.3.16).
             giveUp(StreamError.of(
                     StreamError.Condition.RESET, "the certificate that this stream was opened with has expired"));
         } else if (resumption.isOverdue()) {
@@ -616,7 +659,10 @@ public final class ClientSession extends Endpoint {
         }
     }
 
-    /** XEP-0198 5: what the client may not have goes the way of what is sent to a resource that is not there. */
+    /**
+     * Reroutes unacknowledged stanzas as if they had been sent to an unavailable resource (XEP-0198 5), unless the
+     * session has migrated.
+     */
     @Override
     protected void gone() {
         afterwards(() -> restored.complete(null));

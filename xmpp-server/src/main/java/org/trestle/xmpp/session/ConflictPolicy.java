@@ -3,13 +3,19 @@ package org.trestle.xmpp.session;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of a client that wants a resource which another session of its account has (RFC 6120 7.7.2.2). */
+/** What happens when a client binds a resource that another session of its account is using (RFC 6120 7.7.2.2). */
 public enum ConflictPolicy {
-    /** The new session gets the resource, the other one ends with {@code conflict}. What clients after a lost connection need. */
+    /**
+     * The new session gets the resource, and the old one ends with {@code conflict}. Clients that reconnect after
+     * losing their connection need this.
+     */
     REPLACE,
-    /** The new session is refused with {@code conflict}. A session that waits to be resumed on the same node is in nobody's way. */
+    /**
+     * The new session is refused with {@code conflict}. A detached session on the same node does not count as a
+     * conflict.
+     */
     REFUSE,
-    /** The new session gets a resource that begins with what it wanted. */
+    /** The new session gets the requested resource with a random suffix. */
     RENAME;
 
     /** The policy of that name in lower case, or null. */

@@ -9,14 +9,15 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * An endpoint that falls behind: how much is under way to its loop, since when its peer does not read, how much was written all
- * the same, and whom that has stopped. Confined to the loop of the endpoint but for {@link #reserve} and {@link #unreserve}.
+ * Tracks how far one endpoint is behind: the bytes in flight to its event loop, since when its peer has not been
+ * reading, how much was written since then, and which senders are paused as a result. Confined to the event loop of the
+ * endpoint, except for the methods marked as thread-safe.
  */
 final class Congestion {
-    /** Bytes under way to the loop; what would go beyond is bounced. */
+    /** The limit of bytes in flight to the event loop. Stanzas beyond it are bounced. */
     private static final long MOST = 8 * 1024 * 1024;
 
-    /** Above this sources are stopped, until there is half of it. */
+    /** Senders are paused above this many bytes in flight, and resumed below half of it. */
     private static final long BUSY = MOST / 4;
 
     private final Endpoint endpoint;
@@ -54,19 +55,22 @@ final class Congestion {
         return excess;
     }
 
-    /** It has arrived on the loop, or never will. Any thread. */
+    /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
     void unreserve(Stanza stanza) {
         int size = stanza.footprint();
         underWay.addAndGet(-size);
         context.memory().routing().release(size);
     }
 
-    /** Whether the peer does not read. */
+    /** Returns whether the peer has stopped keeping up with its output. */
     boolean isSlow() {
         return slow;
     }
 
-    /** Whether a stanza may be written, although the peer does not read; from then on it counts. */
+    /**
+     * Returns whether a stanza may be written. While the peer is slow, the stanza counts toward
+     * {@link SessionLimits#excess}.
+     */
     boolean admits(Stanza stanza) {
         if (!slow) {
             return true;
@@ -79,7 +83,7 @@ final class Congestion {
         return fits;
     }
 
-    /** A stanza was written: if that was too much, its source is stopped, once. */
+    /** Called after each write. If the endpoint is congested, the source of the stanza is paused, at most once. */
     void written(@Nullable Source source) {
         if (!slow && !endpoint.keepsUp()) {
             slow = true;
@@ -95,14 +99,14 @@ final class Congestion {
         }
     }
 
-    /** Lets everybody go on when nothing is the matter any more. */
+    /** Resumes the paused senders if the congestion has cleared. */
     void relax() {
         if (!slow && !stopped.isEmpty() && underWay.get() < BUSY / 2) {
             letGo();
         }
     }
 
-    /** The peer reads again, or is gone: everybody goes on. */
+    /** Resumes all paused senders, because the peer is reading again or has disconnected. */
     void end() {
         slow = false;
         excess = 0;
@@ -116,7 +120,10 @@ final class Congestion {
         stopped.clear();
     }
 
-    /** What the stream ends with when its peer has not read for longer than {@link SessionLimits#slowReader}; else null. */
+    /**
+     * Returns the stream error to close with if the peer has been slow for longer than
+     * {@link SessionLimits#slowReader}, or else null.
+     */
     @Nullable
     StreamError overdue(long now) {
         if (!slow || now - since <= context.limits().slowReader().toNanos()) {

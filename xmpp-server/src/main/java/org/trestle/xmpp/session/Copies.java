@@ -5,15 +5,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.NodeId;
 
-/** Where copies of the sessions here are kept, so that they outlive this node, and where those of others come from. */
+/**
+ * Replicates this node's sessions to its standby, so that they survive this node, and fetches the replicas of sessions
+ * that migrate here.
+ */
 public interface Copies {
 
-    /** Whether another node keeps copies. Any thread. */
+    /** Returns whether this node currently has a standby. Thread-safe. */
     boolean isOn();
 
     /**
-     * Whether another node may have taken the sessions over: this one was cut off or stood still for longer than its lease, even if
-     * it has not noticed yet. Any thread.
+     * Returns whether another node may have taken over this node's sessions, because this node was isolated or paused
+     * for longer than its lease. This can be true before the node has fenced itself. Thread-safe.
      */
     boolean mayBeElsewhere();
 
@@ -25,37 +28,52 @@ public interface Copies {
         return isOn();
     }
 
-    /** Where the next word about a session goes, see {@link SessionCopy}. Only while {@link #isOn}, on the loop of the session. */
+    /**
+     * Returns the buffer for this session's next replication record; see {@link SessionCopy}. Call it only while
+     * {@link #isOn}, on the session's event loop.
+     */
     ByteBuf word(ClientSession session);
 
-    /** The session is asked for its {@link ClientSession#report} at the end of this turn of its loop. On that loop. */
+    /**
+     * Schedules a call of {@link ClientSession#report} for the end of the current event loop iteration. Runs on the
+     * session's event loop.
+     */
     void touched(ClientSession session);
 
     /**
-     * Runs {@code task} when the heir has heard what was said of the session until now, or cannot; tasks keep their order. On the loop of
-     * the session.
+     * Runs {@code task} when the standby has acknowledged all records written for the session so far, or when this node
+     * continues without the standby. Tasks run in order. Runs on the session's event loop.
      */
     void whenKnown(ClientSession session, Runnable task);
 
-    /** The session is known to the heir, or replaces what was known. On its loop. */
+    /**
+     * Sends a full snapshot of the session, which replaces any replica on the standby. Runs on the session's event
+     * loop.
+     */
     void whole(ClientSession session);
 
-    /** The session is over. On its loop. */
+    /** Deletes the session's replica on the standby. Runs on the session's event loop. */
     void over(ClientSession session);
 
-    /** Runs {@code task} on the endpoint's loop when nothing that was taken over here until now is lost with this node. */
+    /**
+     * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
+     * has sent so far, so that a crash of this node can no longer lose it.
+     */
     void whenSafe(Endpoint endpoint, Runnable task);
 
-    /** What the node that had, or kept, a session until it moved here knows of it. While the log brings that move. */
+    /**
+     * Fetches the state of a session from the node that hosted it, or held its replica, before it moved here. Must be
+     * called while the log entry of that move is being applied.
+     */
     CompletionStage<SessionCopy> fetch(NodeId node, String session);
 
-    /** Whether the node has the session; fails when it does not answer. */
+    /** Asks a node whether it hosts the session. Fails if the node does not answer. */
     CompletionStage<Boolean> has(NodeId node, String session);
 
-    /** Whether this node keeps a copy of the session for another one. Any thread. */
+    /** Returns whether this node holds a replica of the session. Thread-safe. */
     boolean keeps(String session);
 
-    /** Nobody keeps any. */
+    /** Disables replication. */
     Copies NONE = new Copies() {
         @Override
         public boolean isOn() {
@@ -69,7 +87,7 @@ public interface Copies {
 
         @Override
         public ByteBuf word(ClientSession session) {
-            throw new IllegalStateException("nobody keeps copies");
+            throw new IllegalStateException("session replication is disabled");
         }
 
         @Override
@@ -93,7 +111,7 @@ public interface Copies {
 
         @Override
         public CompletionStage<SessionCopy> fetch(NodeId node, String session) {
-            return CompletableFuture.failedFuture(new IllegalStateException("nobody keeps copies"));
+            return CompletableFuture.failedFuture(new IllegalStateException("session replication is disabled"));
         }
 
         @Override

@@ -3,15 +3,20 @@ package org.trestle.xmpp.session;
 import java.util.List;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Where stanzas wait in front of a stream while nobody looks at its client (XEP-0352). On the session's loop; bounded. */
+/**
+ * A bounded queue that defers stanzas while the client is inactive (XEP-0352). Confined to the session's event loop.
+ */
 public interface CsiQueue {
 
-    /** True when the stanza waits, or is not worth sending any more; false when it is to be sent, behind what has waited. */
+    /**
+     * Returns true if the stanza was queued or discarded as unimportant. Returns false if it must be sent now, after
+     * the queued stanzas.
+     */
     boolean keeps(Stanza stanza);
 
     /** Returns the heap that the queue holds, in bytes. */
     long footprint();
 
-    /** Takes out what has waited, in order. */
+    /** Removes and returns the queued stanzas in order. */
     List<Stanza> drain();
 }

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
-/** The nodes that are being emptied: a replicated row each, since when. Any thread. */
+/** The nodes that are being drained. Each has a replicated row with the start time of its drain. Thread-safe. */
 public final class DrainingNodes {
     private static final String TABLE = "draining";
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -27,7 +27,7 @@ public final class DrainingNodes {
         return tables.get(TABLE, node.value()) != null;
     }
 
-    /** Each with the moment from which on it takes nobody. */
+    /** Returns each draining node with the time at which it stopped accepting connections. */
     public Map<NodeId, Instant> all() {
         Map<NodeId, Instant> all = new TreeMap<>();
         for (Row row : tables.rows(TABLE)) {
@@ -40,7 +40,7 @@ public final class DrainingNodes {
         try {
             return FORMAT.read(row.value(), in -> Instant.ofEpochSecond(in.readLong()));
         } catch (UnreadableException newer) {
-            return Instant.EPOCH; // that it is being emptied is known all the same
+            return Instant.EPOCH; // The row's existence still shows that the node is draining.
         }
     }
 
@@ -49,7 +49,7 @@ public final class DrainingNodes {
         return commit(Change.of().put(TABLE, node.value(), row));
     }
 
-    /** Completes at once when the node is not among them. */
+    /** Ends the drain of a node. Completes immediately if the node is not draining. */
     public CompletionStage<Void> remove(NodeId node) {
         return contains(node)
                 ? commit(Change.of().delete(TABLE, node.value()))

@@ -9,11 +9,15 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * What a session is sent while it is not known yet what it was sent before, by another node. The session and number of its sender say
- * later whether it was there before; the number is 0 when it has none.
+ * A stanza that was delivered to a migrating session before its replica arrived. The sender's session and sequence
+ * number are kept so that duplicates can be filtered once the replica is restored. The number is 0 if the stanza has
+ * none.
  */
 record Early(Unacknowledged.Sent sent, String sender, int number) {
-    /** As they came, but those of each sender by their numbers: the first ones may have come by way of the node before. */
+    /**
+     * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. Earlier
+     * ones may have arrived late because the previous node forwarded them.
+     */
     static List<Early> inOrder(List<Early> came) {
         Map<String, Queue<Early>> bySender = new HashMap<>();
         for (Early each : came) {

@@ -18,27 +18,27 @@ import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * A session of a client, or a connection of a component, as the rest of the server sees it: stanzas are delivered to it, and it
- * is a source of stanzas that can be stopped. It lives on one event loop; only what says so may be called from elsewhere.
+ * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
+ * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
  *
- * <p>While its peer does not read, everybody who sends to it is stopped, once ({@link Congestion}), and for a short time only
- * ({@link Backpressure}); what still comes is written, up to {@link SessionLimits#excess}.
+ * <p>While its peer is not reading, each of its senders is paused once ({@link Congestion}) and only briefly
+ * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#excess}.
  */
 public abstract class Endpoint implements Source, StreamListener {
 
-    /** What became of a stanza that was handed to an endpoint. */
+    /** The result of delivering a stanza to an endpoint. */
     public enum Delivery {
-        /** Given to the stream. */
+        /** The endpoint has accepted the stanza. */
         TAKEN,
-        /** The stream does not take more. */
+        /** There is no room for a stanza that cannot be refused. */
         FULL,
         /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be told. */
         REFUSED,
-        /** The stream is gone: the stanza was not written. */
+        /** The stream has closed, and the stanza was not written. */
         CLOSED
     }
 
-    /** What {@link #audience} of a component begins with; no session has it in its identity. */
+    /** The prefix of a component's {@link #audience}. No session ID contains it. */
     public static final String COMPONENT_AUDIENCE = "@";
 
     private static final StreamError OUT_OF_MEMORY = StreamError.of(
@@ -78,14 +78,14 @@ public abstract class Endpoint implements Source, StreamListener {
         this.stream = stream;
     }
 
-    // Who it is. Any thread.
+    // Identity. These methods are thread-safe.
 
-    /** The identity of the session or connection in the directory: unique in the cluster. */
+    /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
     public final String id() {
         return id;
     }
 
-    /** The address that stanzas from this endpoint have, or, for a component, that of its domain. */
+    /** Returns the full JID of a session, or the domain of a component. */
     public abstract Jid address();
 
     /** Returns the priority that {@link PeerPriorities} gave this endpoint when it was created on this node. */
@@ -94,17 +94,20 @@ public abstract class Endpoint implements Source, StreamListener {
         return priority;
     }
 
-    /** By what name the presence that this endpoint has is remembered: its own, unless another can take its place. */
+    /**
+     * Returns the key under which the presence delivered to this endpoint is tracked. This is its ID, unless other
+     * endpoints can take its place.
+     */
     public String audience() {
         return id;
     }
 
-    /** When it began, by the wall clock. */
+    /** Returns the wall-clock time at which the endpoint was created. */
     public final Instant since() {
         return Instant.ofEpochMilli(since);
     }
 
-    /** The stream of this endpoint; another one when a session is resumed. */
+    /** Returns the current stream, which changes when a session is resumed. */
     public final XmppStream stream() {
         return stream;
     }
@@ -117,7 +120,10 @@ public abstract class Endpoint implements Source, StreamListener {
         return loop;
     }
 
-    /** Runs at once on the loop, else hops to it; on a loop that has stopped there is nothing left to do. */
+    /**
+     * Runs a task on the endpoint's event loop, immediately if the caller is on that loop. The task is dropped if the
+     * loop has shut down.
+     */
     public final void onLoop(Runnable task) {
         if (loop.inEventLoop()) {
             task.run();
@@ -126,7 +132,7 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** Runs on the loop behind everything that waits for it already, also when this thread is the loop. */
+    /** Queues a task on the endpoint's event loop behind all pending tasks, even if the caller is on that loop. */
     public final void afterwards(Runnable task) {
         try {
             loop.execute(task);
@@ -135,27 +141,39 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** Whether another node can go on with it. */
+    /** Returns whether another stream or node can resume this endpoint. */
     public boolean isResumable() {
         return false;
     }
 
-    /** By what number it knows the stanza that it is sending, so that this is not taken twice; 0 when it has none. On the loop. */
+    /**
+     * Returns the sequence number of the inbound stanza being handled, for duplicate detection, or 0 if it has none.
+     * Runs on the endpoint's event loop.
+     */
     public int number() {
         return 0;
     }
 
-    /** The name of the sequence that its {@linkplain #number numbers} belong to. On the loop. */
+    /**
+     * Returns the ID of the sequence to which its {@linkplain #number sequence numbers} belong. Runs on the endpoint's
+     * event loop.
+     */
     public String sequence() {
         return id;
     }
 
-    /** Whether it has not had this stanza, by the number that its sender's session gives it. On the loop. */
+    /**
+     * Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event
+     * loop.
+     */
     public boolean isNew(String sender, int number) {
         return true;
     }
 
-    /** What it is sending is taken over only when {@code written} is complete, or has failed, which it is told. On the loop. */
+    /**
+     * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
+     * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.
+     */
     public void until(CompletionStage<?> written) {}
 
     /**
@@ -174,11 +192,11 @@ public abstract class Endpoint implements Source, StreamListener {
         return false;
     }
 
-    // What it is sent.
+    // Outbound stanzas.
 
     /**
-     * Makes room for a stanza that is about to be handed to the loop; false when there is none. {@link #unreserve} gives it back.
-     * Any thread.
+     * Reserves room for a stanza that is about to be queued on the endpoint's event loop, and returns false if there is
+     * none. {@link #unreserve} releases the reservation. Thread-safe.
      */
     public final boolean reserve(Stanza stanza, Priority sender) {
         return congestion.reserve(stanza, sender);
@@ -189,7 +207,7 @@ public abstract class Endpoint implements Source, StreamListener {
         return congestion.isBacklogged();
     }
 
-    /** A stanza for which there was room has arrived on the loop, or never will. Any thread. */
+    /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
     public final void unreserve(Stanza stanza) {
         congestion.unreserve(stanza);
     }
@@ -202,7 +220,11 @@ public abstract class Endpoint implements Source, StreamListener {
         return deliver(stanza, source, false);
     }
 
-    /** Like {@link #deliver(Stanza, Source)}; {@code copy}: others get it too. */
+    /**
+     * Like {@link #deliver(Stanza, Source)}.
+     *
+     * @param copy whether other recipients also get this stanza
+     */
     public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy) {
         return deliver(stanza, source, copy, source == null ? null : source.priority());
     }
@@ -224,7 +246,12 @@ public abstract class Endpoint implements Source, StreamListener {
         return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
     }
 
-    /** Delivers what the log says to all; it stands at this place of it. */
+    /**
+     * Delivers a stanza that every node derives from the replicated log.
+     *
+     * @param entry the log index of the event
+     * @param place the position of the stanza among those of that log entry
+     */
     public void tell(Stanza stanza, long entry, int place) {
         deliver(stanza, null, true);
     }
@@ -241,30 +268,33 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** Gives a stanza to the stream; false when the stream is over. */
+    /** Writes a stanza to the stream, and returns false if the stream has closed. */
     protected boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
         return stream.send(stanza);
     }
 
-    /** The stanza that came with this source is not delivered, and nobody has to care for it any more. On the loop. */
+    /**
+     * Records that the stanza from this source is not delivered and must not be resent. Runs on the endpoint's event
+     * loop.
+     */
     public void skipped(Source source) {}
 
-    /** Whether the peer takes more. */
+    /** Returns whether the peer is keeping up with its output. */
     protected boolean keepsUp() {
         return stream.writable();
     }
 
-    /** Somebody asks for the presence of this endpoint; a component answers itself. */
+    /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
     public Delivery probed(Presence probe, @Nullable Source source) {
         return deliver(probe, source);
     }
 
-    /** Makes stanzas wait in front of the stream, or no more when null; what has waited is sent. */
+    /** Installs a client state indication queue, or removes it if null. Stanzas in the previous queue are sent. */
     public final void queue(@Nullable CsiQueue other) {
         outbox.queue(other);
     }
 
-    /** Whether stanzas may wait in front of the stream. */
+    /** Returns whether a client state indication queue is installed. */
     public final boolean hasQueue() {
         return outbox.hasQueue();
     }
@@ -321,7 +351,7 @@ public abstract class Endpoint implements Source, StreamListener {
         memory.newStream(); // The endpoint no longer answers for whatever the closed stream still holds.
     }
 
-    // What it sends: subclasses take the stanzas.
+    // Inbound stanzas, which subclasses handle.
 
     /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. On the loop. */
     public final void pending(Stanza request, CompletionStage<?> done) {
@@ -359,25 +389,28 @@ public abstract class Endpoint implements Source, StreamListener {
         });
     }
 
-    /** Stops reading from the peer, or goes on. */
+    /** Pauses or resumes reading from the peer. */
     final void reading(boolean on) {
         keepAlive.listening(context.nanos());
         stream.reading(on && !pending.isFull());
     }
 
-    /** When something came from the peer last, in the nanoseconds of {@link SessionContext#nanos}. */
+    /** Returns when data was last received from the peer, on the clock of {@link SessionContext#nanos}. */
     final long lastHeard() {
         return keepAlive.lastHeard();
     }
 
-    /** Whether something came from the peer after this moment, which is known about a second later. */
+    /**
+     * Returns whether data was received from the peer after this time. Received data is noticed with a delay of about a
+     * second.
+     */
     final boolean hasSpokenSince(long moment) {
         return keepAlive.hasSpokenSince(moment);
     }
 
-    // How it is looked after.
+    // Periodic checks.
 
-    /** Called about once a second: closes a peer that does not read, or does not answer. */
+    /** Disconnects a peer that is not reading or not responding. Called about once a second. */
     public final void tick() {
         if (closed || parting) {
             return;
@@ -399,7 +432,7 @@ public abstract class Endpoint implements Source, StreamListener {
             return;
         }
         congestion.relax();
-        // A holder on another node whose word to go on was lost must not count for ever.
+        // Expire old pause requests, because another node's request to resume reading may have been lost.
         backpressure.forgetBefore(
                 now - context.limits().slowReader().multipliedBy(2).toNanos());
         if (!backpressure.isStopped() && !pending.isFull() && !congestion.isSlow()) {
@@ -419,7 +452,7 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** Called about once a second, whether there is a stream or not. */
+    /** Called about once a second, with or without a stream. */
     protected void second() {}
 
     /** Returns whether the endpoint has a stream. Thread-safe. */
@@ -427,21 +460,21 @@ public abstract class Endpoint implements Source, StreamListener {
         return true;
     }
 
-    /** Asks the peer whether it lives. */
+    /** Sends a request that the peer must answer, to check that it is alive. */
     protected abstract void ask();
 
-    /** The peer does not answer. */
+    /** Closes the connection of an unresponsive peer. By default this ends the endpoint. */
     protected void giveUp(StreamError error) {
         end(error);
     }
 
-    /** The stream is gone and the endpoint is not: nobody is stopped for its sake, and nothing stops it. */
+    /** Clears the backpressure in both directions when the stream has closed but the endpoint remains. */
     final void disconnected() {
         congestion.end();
         backpressure.clear();
     }
 
-    /** The endpoint goes on with another stream of this loop. */
+    /** Attaches a new stream, which must be on the same event loop. */
     final void reconnected(XmppStream other) {
         stream = other;
         keepAlive.reconnected(context.nanos());
@@ -451,13 +484,13 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    // How it ends.
+    // Closing.
 
     public final boolean isClosed() {
         return closed;
     }
 
-    /** More is to be sent than fits, and of a kind that its sender would miss no word about: the stream ends. Any thread. */
+    /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
     public final void overrun() {
         onLoop(() -> {
             if (!closed) {
@@ -468,17 +501,23 @@ public abstract class Endpoint implements Source, StreamListener {
         });
     }
 
-    /** Ends the stream with an error. From now on it takes no stanzas. Any thread. */
+    /** Ends the stream, with an error unless it is null. The endpoint accepts no stanzas afterwards. Thread-safe. */
     public final void close(@Nullable StreamError error) {
         onLoop(() -> end(error));
     }
 
-    /** Whether its stream has ended from our side, and only what the peer had under way is taken. Any thread. */
+    /**
+     * Returns whether the server has ended its side of the stream and only handles the peer's in-flight stanzas.
+     * Thread-safe.
+     */
     public final boolean isParting() {
         return parting;
     }
 
-    /** Ends the stream in order: it is sent nothing more, and what its peer had under way is taken. On the loop. */
+    /**
+     * Ends the stream gracefully: nothing more is sent, but the peer's in-flight stanzas are still handled. Runs on the
+     * endpoint's event loop.
+     */
     protected final void part(StreamError error) {
         if (!closed && !parting) {
             parting = true;
@@ -494,7 +533,7 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** The stream has gone. */
+    /** Marks the endpoint as closed and releases its resources. */
     @Override
     public final void closed() {
         if (!closed) {
@@ -507,6 +546,6 @@ public abstract class Endpoint implements Source, StreamListener {
         }
     }
 
-    /** Called once, when the stream has gone or is about to. */
+    /** Called once, when the endpoint closes. Its stream has closed or is about to. */
     protected abstract void gone();
 }

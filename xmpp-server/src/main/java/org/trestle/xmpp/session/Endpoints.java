@@ -15,7 +15,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** The endpoints of this node, by their identity in the directory. Any thread. */
+/** The endpoints of this node, by their ID in the directory. Thread-safe. */
 public final class Endpoints {
     private static final Absent NOBODY = new Absent() {
         @Override
@@ -28,7 +28,7 @@ public final class Endpoints {
     };
 
     private final Map<String, Endpoint> byId = new ConcurrentHashMap<>();
-    // The sets are confined to their loops, so that a round over all endpoints costs one task a loop.
+    // Each set is confined to its event loop, so visiting all endpoints costs one task per loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong changes = new AtomicLong();
@@ -37,12 +37,15 @@ public final class Endpoints {
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
 
-    /** Tells of each endpoint that has gone, on its loop. Set before the first one is added. */
+    /**
+     * Sets the listener that is called for each removed endpoint, on that endpoint's event loop. Must be called before
+     * any endpoint is added.
+     */
     public void onRemoved(Consumer<Endpoint> listener) {
         removed = listener;
     }
 
-    /** Called before the identity of the endpoint is in the directory. Any thread. */
+    /** Registers an endpoint. Must be called before its ID appears in the directory. */
     public void add(Endpoint endpoint) {
         byId.put(endpoint.id(), endpoint);
         changed();
@@ -52,7 +55,7 @@ public final class Endpoints {
         });
     }
 
-    /** Runs {@code task} on each loop that has endpoints, with those of that loop. */
+    /** Runs {@code task} on each event loop that has endpoints, and passes it the endpoints of that loop. */
     public void each(BiConsumer<EventLoop, Collection<Endpoint>> task) {
         byLoop.forEach((loop, endpoints) -> {
             try {
@@ -63,12 +66,12 @@ public final class Endpoints {
         });
     }
 
-    /** The loops that have, or had, endpoints. */
+    /** Returns the event loops that have or have had endpoints. */
     public Set<EventLoop> loops() {
         return Set.copyOf(byLoop.keySet());
     }
 
-    /** Those of a loop; on that loop. */
+    /** Runs {@code task} for each endpoint of an event loop. Must be called on that loop. */
     public void on(EventLoop loop, Consumer<Endpoint> task) {
         Set<Endpoint> endpoints = byLoop.get(loop);
         if (endpoints != null) {
@@ -76,12 +79,15 @@ public final class Endpoints {
         }
     }
 
-    /** What the log says to endpoints waits in {@code queue} on its way to their loops. */
+    /** Sets the queue through which stanzas from the replicated log reach the event loops of their recipients. */
     public void logOrder(BiConsumer<EventLoop, Runnable> queue) {
         logOrder = queue;
     }
 
-    /** Runs {@code task} on the endpoint's loop, behind what the log has said to it so far. On the thread that applies the log. */
+    /**
+     * Runs {@code task} on the endpoint's event loop, after all stanzas that the log has produced for it so far. Must
+     * be called on the thread that applies the log.
+     */
     public void inLogOrder(Endpoint endpoint, Runnable task) {
         logOrder.accept(endpoint.loop(), task);
     }
@@ -96,11 +102,14 @@ public final class Endpoints {
         return lastCommitted.applyAsInt(session);
     }
 
-    /** Sessions of other nodes with which this one goes on when those die. */
+    /** The replicas that this node holds as the standby for sessions of other nodes. */
     public interface Absent {
         boolean keeps(String session);
 
-        /** The log says this to the session, at this place; its own node does so, too, while it lives. */
+        /**
+         * Adds a stanza from the replicated log to the session's replica. The session's own node also delivers it, as
+         * long as that node is alive.
+         */
         void tell(String session, Stanza stanza, long entry, int place);
     }
 
@@ -112,7 +121,7 @@ public final class Endpoints {
         return absent;
     }
 
-    /** A session is about to go on with this node, or is not any more: what is for it waits until it is here. Any thread. */
+    /** Marks or unmarks a session as migrating to this node. Stanzas for it are buffered until it is registered. */
     void expect(String id, boolean on) {
         if (on) {
             expected.add(id);
@@ -121,7 +130,7 @@ public final class Endpoints {
         }
     }
 
-    /** Whether it is expected, and not here yet. */
+    /** Returns whether the session is migrating here and has not been registered yet. */
     public boolean isExpected(String id) {
         return expected.contains(id) && !byId.containsKey(id);
     }
@@ -137,12 +146,14 @@ public final class Endpoints {
         removed.accept(endpoint);
     }
 
-    /** An endpoint has come or gone, or one more session is {@linkplain Absent kept}. */
+    /**
+     * Invalidates cached lookups, because an endpoint was added or removed, or a {@linkplain Absent replica} was added.
+     */
     public void changed() {
         changes.incrementAndGet();
     }
 
-    /** What was looked up here holds while this is the same. */
+    /** Returns a modification count. A cached lookup is valid while this count is unchanged. */
     public long changes() {
         return changes.get();
     }
@@ -151,7 +162,7 @@ public final class Endpoints {
         return byId.get(id);
     }
 
-    /** One that takes what is for this audience; null when there is none. */
+    /** Returns an endpoint with this {@link Endpoint#audience} that is not closing, or null if there is none. */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {
             if (!endpoint.isParting() && endpoint.audience().equals(audience)) {

@@ -7,14 +7,14 @@ import java.util.Map;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * Which stanzas of others a session has had, by the numbers that their sessions give them. When a node dies, what was under way
- * through it is sent again by whoever does not know that it had arrived; this tells it from what is new. Numbers are compared as
- * differences, because they begin again at zero.
+ * Detects duplicate stanzas for one recipient by their senders' sequence numbers. After a node fails, its in-flight
+ * stanzas are resent by senders that cannot know whether they had arrived. Sequence numbers wrap around, so they are
+ * compared by subtraction.
  */
 public final class Heard {
-    /** Sessions that are remembered; the one that was silent for longest makes room. */
+    /** The number of senders that are tracked. The least recently used one is evicted. */
     private static final int MOST = 1_000;
-    /** So many numbers before the last one are told apart. */
+    /** How many sequence numbers below the highest one are tracked individually. */
     private static final int WINDOW = Long.SIZE;
 
     /** The heap of one sender: its name, its window and the map's entry. */
@@ -22,7 +22,7 @@ public final class Heard {
 
     private static final class Window {
         int last;
-        /** The lowest bit is for the number before the last one. */
+        /** A bitmap of received numbers. Bit 0 stands for {@code last - 1}. */
         long before;
     }
 
@@ -35,17 +35,17 @@ public final class Heard {
 
     private final boolean olderIsNew;
 
-    /** What is too old to be told apart counts as had. */
+    /** Creates a filter that treats numbers below the window as duplicates. */
     Heard() {
         this(false);
     }
 
-    /** {@code olderIsNew}: whether what is too old to be told apart counts as new. */
+    /** @param olderIsNew whether numbers below the window are treated as new rather than as duplicates */
     public Heard(boolean olderIsNew) {
         this.olderIsNew = olderIsNew;
     }
 
-    /** Whether this one is new; it is not the next time. */
+    /** Records a sequence number and returns whether it was seen for the first time. */
     public boolean isNew(String sender, int number) {
         Window window = bySender.get(sender);
         if (window == null) {

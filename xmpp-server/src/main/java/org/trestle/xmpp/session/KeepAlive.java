@@ -3,11 +3,11 @@ package org.trestle.xmpp.session;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * Whether the peer of one endpoint is still there: a silent one is sent a white space, then asked, then given up (RFC 6120
- * 4.6.1). Confined to the loop of the endpoint.
+ * Detects a dead peer (RFC 6120 4.6.1). An idle peer is sent a whitespace keepalive, then pinged, and finally
+ * disconnected. Confined to the event loop of the endpoint.
  */
 final class KeepAlive {
-    /** What is to be done about a peer. */
+    /** The action that is due for a peer. */
     enum Due {
         NOTHING,
         KEEP_ALIVE,
@@ -27,17 +27,17 @@ final class KeepAlive {
         this.lastHeard = now;
     }
 
-    /** When something came from the peer last, or it began to be listened to. */
+    /** Returns when data was last received from the peer, or when the idle timer was last reset. */
     long lastHeard() {
         return lastHeard;
     }
 
-    /** Whether something came from the peer after this moment. */
+    /** Returns whether data was received from the peer after this time. */
     boolean hasSpokenSince(long moment) {
         return hasSpoken && lastSpoke - moment > 0;
     }
 
-    /** Something came from the peer. */
+    /** Records that data was received from the peer. */
     void heard(long now) {
         lastHeard = now;
         lastSpoke = now;
@@ -46,12 +46,12 @@ final class KeepAlive {
         keptAlive = false;
     }
 
-    /** Nobody has listened to the peer until now. */
+    /** Resets the idle timer, because time during which reading was paused must not count against the peer. */
     void listening(long now) {
         lastHeard = now;
     }
 
-    /** The peer has another connection. */
+    /** Resets the idle timer and any outstanding ping for a new connection. */
     void reconnected(long now) {
         lastHeard = now;
         asked = false;

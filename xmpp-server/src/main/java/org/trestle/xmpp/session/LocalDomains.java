@@ -12,8 +12,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The domains whose accounts live here: the rows of the replicated table {@code domains} (the key is the domain) and
- * those of the configuration. One volatile read a question.
+ * The domains whose accounts this server hosts: the keys of the replicated table {@code domains}, and the configured
+ * domains. A lookup costs one volatile read.
  */
 public final class LocalDomains implements Predicate<String>, AutoCloseable {
     /** The replicated table. */
@@ -32,7 +32,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         refresh();
     }
 
-    /** Tells of each domain that is served no longer, on the thread that applies the log. */
+    /** Sets the listener for domains that are no longer served. It is called on the thread that applies the log. */
     public void onGone(Consumer<String> listener) {
         gone = listener;
     }
@@ -60,7 +60,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         return domains.contains(domain);
     }
 
-    /** All of them, in no order. */
+    /** Returns all local domains, in no particular order. */
     public Set<String> all() {
         return domains;
     }

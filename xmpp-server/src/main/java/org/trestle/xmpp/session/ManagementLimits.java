@@ -3,16 +3,17 @@ package org.trestle.xmpp.session;
 import java.time.Duration;
 
 /**
- * What stream management (XEP-0198) may cost for one session.
+ * The stream management (XEP-0198) limits of one session.
  *
- * @param resumption how long a session whose connection was lost can be resumed, at most; a client may ask for less
- * @param stanzas sent and not acknowledged: at so many the client counts as slow; a session without a connection ends
- * @param bytes of them, likewise
- * @param remembered ended sessions of this node of which the count of stanzas is still known when a client comes too late
+ * @param resumption the maximum time for which a detached session can be resumed; a client may request less
+ * @param stanzas the number of unacknowledged stanzas at which a connected client counts as slow and a detached session
+ *     ends
+ * @param bytes the same limit in bytes
+ * @param remembered the number of ended sessions whose handled count this node keeps for clients that resume too late
  */
 public record ManagementLimits(Duration resumption, int stanzas, int bytes, int remembered) {
 
-    /** What a node uses when nothing is configured. */
+    /** The limits that apply when none are configured. */
     public static final ManagementLimits DEFAULT =
             new ManagementLimits(Duration.ofMinutes(5), 5_000, 4 * 1024 * 1024, 10_000);
 
@@ -22,7 +23,7 @@ public record ManagementLimits(Duration resumption, int stanzas, int bytes, int 
         }
     }
 
-    /** See {@link StreamFeatures#isSoonMissed}. */
+    /** Returns the resumption timeout of accounts for which {@link StreamFeatures#isSoonMissed} is true. */
     Duration briefResumption() {
         return resumption.toMinutes() < 1 ? resumption : Duration.ofMinutes(1);
     }

@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
-/** In the place of the stream of a session that has come to this node without its client. */
+/** The placeholder stream of a session that has migrated to this node without its client. */
 record NoStream(EventLoop loop) implements XmppStream {
     private static final InetSocketAddress NOWHERE = InetSocketAddress.createUnresolved("away", 0);
 

@@ -2,10 +2,12 @@ package org.trestle.xmpp.session;
 
 import org.trestle.xmpp.xml.Element;
 
-/** What clients send beside stanzas once they are bound. */
+/** Handles the top-level elements other than stanzas that a client sends after resource binding. */
 @FunctionalInterface
 public interface Nonzas {
 
-    /** Called on the session's loop. False when nobody knows such an element: the stream ends. */
+    /**
+     * Handles an element on the session's event loop. Returns false if the element is unknown, which ends the stream.
+     */
     boolean take(ClientSession session, Element element);
 }

@@ -9,8 +9,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The way of a stanza into one endpoint: admission, the queue of an inactive client, and the write. Confined to the event loop of
- * the endpoint.
+ * The outbound path of one endpoint: admission control, the queue of an inactive client, and the write. Confined to the
+ * event loop of the endpoint.
  */
 final class Outbox {
     /** A departure from a room of up to this size is always delivered. */

@@ -17,8 +17,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * The presence of one session: what it last said to everybody, what the directory knows of that, and who was told directly
- * (RFC 6121 4). Confined to the loop of the session.
+ * The presence of one session (RFC 6121 4): its last broadcast, the attributes published in the directory, and the
+ * recipients of its directed presence. Confined to the session's event loop.
  */
 final class OwnPresence {
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
@@ -36,7 +36,7 @@ final class OwnPresence {
     private final Sessions sessions;
     private final Set<Jid> directed = new LinkedHashSet<>(0);
     private @Nullable Presence last;
-    // The number of the last presence for everybody, and of the last one that waits for the directory (0: none does).
+    // The serial number of the latest broadcast, and of the latest one that awaits a directory update (0 if none does).
     private int announcements;
     private int announcing;
     private byte[] published = Availability.connected();
@@ -47,7 +47,7 @@ final class OwnPresence {
         this.sessions = sessions;
     }
 
-    /** RFC 6121 4.6: presence to somebody who has no subscription. */
+    /** Handles directed presence (RFC 6121 4.6). */
     void direct(Presence sent, Jid to) {
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             directed.remove(to);
@@ -74,8 +74,8 @@ final class OwnPresence {
     }
 
     /**
-     * RFC 6121 4.2, 4.4, 4.5: presence for everybody. The directory hears of it first, so that whoever is told that this
-     * resource is available can rely on it.
+     * Handles broadcast presence (RFC 6121 4.2, 4.4, 4.5). The directory is updated first, so that any contact who
+     * learns that this resource is available can route stanzas to it.
      */
     void announce(Presence sent) {
         Integer priority = priority(sent);
@@ -104,7 +104,7 @@ final class OwnPresence {
         published = attributes;
         session.until(publish(sent, attributes)
                 .whenComplete((done, failed) -> session.onLoop(() -> {
-                    // Of several that waited for the directory the last one counts: presence is a state.
+                    // Presence is state, so only the latest of several pending broadcasts is sent.
                     if (announcing == number) {
                         announcing = 0;
                         if (failed == null) {
@@ -179,7 +179,7 @@ final class OwnPresence {
         }
     }
 
-    /** Whether this resource gets copies (XEP-0280), as the whole cluster will know once the result is there. */
+    /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
     CompletionStage<Void> copies(boolean wanted) {
         copies = wanted;
         byte[] attributes = Availability.withCopies(published, wanted);
@@ -190,7 +190,7 @@ final class OwnPresence {
         return sessions.publish(session, attributes);
     }
 
-    /** Goes on where the session was on another node; {@code attributes}: what the directory says of it. */
+    /** Restores the presence of a migrated session from its replicated state and its directory entry. */
     void restore(SessionState state, Binding binding) {
         last = state.presence();
         directed.addAll(state.directed());
@@ -202,12 +202,12 @@ final class OwnPresence {
         return directed;
     }
 
-    /** Whether this address was told directly that the session is available. */
+    /** Returns whether the session has sent directed available presence to this address. */
     boolean hasTold(Jid to) {
         return directed.contains(to);
     }
 
-    /** Tells those who match no more, for they are said goodbye; returns who they are. */
+    /** Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence. */
     Set<Jid> forget(Predicate<Jid> whom) {
         Set<Jid> forgotten = new LinkedHashSet<>(directed);
         forgotten.removeIf(whom.negate());
@@ -215,7 +215,10 @@ final class OwnPresence {
         return forgotten;
     }
 
-    /** RFC 6121 4.7.2.3: -128 to 127, zero when there is none; null when what is there is no such number. */
+    /**
+     * Returns the priority of a presence (RFC 6121 4.7.2.3): 0 if it has none, or null if it is not an integer from
+     * -128 to 127.
+     */
     static @Nullable Integer priority(Presence presence) {
         Element priority = presence.child("priority", Namespaces.CLIENT);
         if (priority == null) {
@@ -240,7 +243,10 @@ final class OwnPresence {
         return session.context().rules().isSubscriber(session.address().bareJid(), watcher);
     }
 
-    /** RFC 6121 4.3.2: the own resources, subscribers, and those who were told directly, are answered. */
+    /**
+     * Answers probes from the account's own resources, its subscribers and recipients of directed presence (RFC 6121
+     * 4.3.2).
+     */
     void probed(Presence probe) {
         Presence said = last;
         Jid from = probe.from();
@@ -249,7 +255,7 @@ final class OwnPresence {
         }
     }
 
-    /** The last presence for everybody; null when the session is not available. */
+    /** Returns the last broadcast presence, or null if the session is not available. */
     @Nullable
     Presence last() {
         return last;

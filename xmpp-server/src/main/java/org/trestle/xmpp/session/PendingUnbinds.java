@@ -8,20 +8,25 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Entries of the directory to give back, tried again until the cluster takes them: an address that nobody serves must not
- * stay there. Bounded by the endpoints that ended while the cluster was away.
+ * Removes the directory entries of closed endpoints and retries until the cluster commits the removal, because a stale
+ * entry would attract stanzas. Its size is bounded by the number of endpoints that closed while the cluster was
+ * unavailable.
  */
 public final class PendingUnbinds {
     private final BooleanSupplier serving;
     private final Map<String, CompletableFuture<Boolean>> underWay = new ConcurrentHashMap<>();
     private final Map<String, Supplier<? extends CompletionStage<Void>>> kept = new ConcurrentHashMap<>();
 
-    /** {@code serving}: whether it is of any use to try. */
+    /** @param serving whether this node is serving; retries are suspended while it is not */
     public PendingUnbinds(BooleanSupplier serving) {
         this.serving = serving;
     }
 
-    /** Runs {@code attempt} now, and again later when it fails; {@code id} is that of the endpoint. */
+    /**
+     * Runs {@code attempt} now, and retries it later if it fails.
+     *
+     * @param id the ID of the endpoint
+     */
     public void giveBack(String id, Supplier<? extends CompletionStage<Void>> attempt) {
         CompletableFuture<Boolean> attempted = new CompletableFuture<>();
         underWay.put(id, attempted);
@@ -43,7 +48,7 @@ public final class PendingUnbinds {
         }
     }
 
-    /** Completes when what is under way now is done, or has failed. */
+    /** Completes when all attempts that are now in flight have succeeded or failed. */
     public CompletionStage<Void> settled() {
         return CompletableFuture.allOf(underWay.values().toArray(CompletableFuture[]::new));
     }

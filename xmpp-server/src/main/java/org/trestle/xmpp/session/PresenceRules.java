@@ -4,28 +4,31 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
-/** What the relations between accounts decide about presence (RFC 6121 3 and 4). Must not block. */
+/** The roster-dependent part of presence handling (RFC 6121 3 and 4). Implementations must not block. */
 public interface PresenceRules {
 
     /**
-     * Presence without a receiver is in force, and the account's own resources have it: now those who are subscribed get it
-     * (RFC 6121 4.2.2, 4.4.2, 4.5.2). On the session's loop.
+     * Sends broadcast presence to the account's subscribers (RFC 6121 4.2.2, 4.4.2, 4.5.2). Called on the session's
+     * event loop after the presence has taken effect and was sent to the account's own resources.
      *
-     * @param presence available or unavailable, with the session's address as sender
+     * @param presence available or unavailable presence from the session's full JID
      * @param initial whether the session was not available before
      */
     void announced(ClientSession session, Presence presence, boolean initial);
 
     /**
-     * A client wants to change a subscription (RFC 6121 3). On the session's loop.
+     * Handles a client's subscription stanza (RFC 6121 3). Runs on the session's event loop.
      *
-     * @param sent both addresses are set and have no resource
+     * @param sent the stanza, with bare JIDs as both addresses
      */
     void subscription(ClientSession session, Presence sent);
 
-    /** A session has come from another node: what was decided on its way here may be news to its client. On the session's loop. */
+    /**
+     * Called on the session's event loop after it has migrated here. Its client may have missed changes that were
+     * committed during the migration.
+     */
     default void returned(ClientSession session) {}
 
-    /** Whether this address, with or without a resource, is subscribed to the presence of the account. Any thread. */
+    /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);
 }

@@ -56,7 +56,7 @@ final class QueueAdmission {
         return !node.heap().admits(0, Priority.ANONYMOUS);
     }
 
-    /** Returns whether a stanza that nobody can be asked to send again still fits. */
+    /** Returns whether there is room for a stanza that cannot be refused. */
     boolean admitsMandatory(Stanza stanza) {
         if (isKeepingUp() || endpoint.priority() == Priority.RESERVED) {
             return isBelow(stanza.footprint(), RESERVED_CEILING);

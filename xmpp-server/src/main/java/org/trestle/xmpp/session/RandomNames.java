@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import org.trestle.xmpp.jid.FullJid;
 
-/** Names that nobody can guess: for sessions, and for resources that the server has to choose. Any thread. */
+/** Generates unpredictable session IDs and server-assigned resources. Thread-safe. */
 final class RandomNames {
     private final SecureRandom random = new SecureRandom();
 
@@ -14,7 +14,10 @@ final class RandomNames {
         return HexFormat.of().formatHex(value);
     }
 
-    /** Another resource for one that is taken; one that has no room for more is replaced whole. */
+    /**
+     * Appends a random suffix to a resource that is in use. If the result would be too long, the suffix replaces the
+     * resource.
+     */
     FullJid renamed(FullJid jid) {
         String suffix = of(4);
         try {

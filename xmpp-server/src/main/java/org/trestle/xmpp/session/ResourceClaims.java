@@ -17,11 +17,11 @@ import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * Binds resources (RFC 6120 7): one entry of the log each. What becomes of one that is taken, the operator's policy says; the
- * log has the last word, because two nodes may both find a resource free.
+ * Binds resources (RFC 6120 7), with one log entry per binding. The {@link ConflictPolicy} decides what happens if a
+ * resource is in use. The log makes the final decision, because two nodes may both see the same resource as free.
  */
 final class ResourceClaims {
-    /** A resource that was renamed is taken again only when somebody guesses; it is not tried for ever. */
+    /** Limits the renaming attempts. A random suffix conflicts only if another client has guessed it. */
     private static final int MOST_NAMES = 3;
 
     private static final StanzaError TAKEN =
@@ -35,7 +35,7 @@ final class ResourceClaims {
     private final Predicate<BareJid> needed;
     private final RandomNames names = new RandomNames();
 
-    /** {@code needed}: see {@link StreamFeatures#isNeeded}. */
+    /** @param needed see {@link StreamFeatures#isNeeded} */
     ResourceClaims(
             Sessions sessions,
             Cluster cluster,
@@ -50,7 +50,7 @@ final class ResourceClaims {
         this.needed = needed;
     }
 
-    /** A claim under way, and what its client waits for. */
+    /** A bind request in progress, and the result that its client is waiting for. */
     private record Claim(XmppStream stream, ConflictPolicy policy, int names, CompletableFuture<BindResult> result) {}
 
     CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
@@ -89,13 +89,13 @@ final class ResourceClaims {
         return new BindResult.Refused(error);
     }
 
-    /** By a session that is not known to wait for a connection. */
+    /** Returns whether the resource is bound by a session that is not known to be detached. */
     private boolean isTaken(FullJid jid) {
         Binding binding = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
         return binding != null && !binding.session().equals(waiting(binding));
     }
 
-    /** The identity of the session that has this entry, when it waits for a connection; else null. */
+    /** Returns the ID of the session with this directory entry if it is detached, or else null. */
     private @Nullable String waiting(@Nullable Binding binding) {
         if (binding != null && binding.waiting()) {
             return binding.session();
@@ -151,7 +151,7 @@ final class ResourceClaims {
             if (failed != null || session.isClosed()) {
                 failed(claim, session, failed);
             } else if (binding.isEmpty()) {
-                // Somebody was faster; there is no entry of this session.
+                // Another session bound the resource first, so this session has no directory entry to remove.
                 session.bound();
                 session.closed();
                 taken(claim, jid);
@@ -162,7 +162,7 @@ final class ResourceClaims {
         }));
     }
 
-    /** Whether the entry was written is not known, so it is taken back, after whatever wrote it. */
+    /** Refuses the binding. The entry may or may not have been committed, so a removal is submitted after it. */
     private void failed(Claim claim, ClientSession session, @Nullable Throwable failed) {
         claim.result.complete(refused(Unwritten.error(failed, "the cluster did not answer; try again")));
         session.closed();

@@ -16,11 +16,14 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Stream management of one session (XEP-0198): counts what came, keeps what was sent until the client has it, and lets the
- * session outlive its connection for a while. Confined to the loop of the session.
+ * Stream management (XEP-0198) for one session. It counts inbound stanzas, keeps outbound stanzas until the client
+ * acknowledges them, and lets the session outlive its connection for a limited time. Confined to the session's event
+ * loop.
  */
 final class Resumption implements StreamManagement {
-    /** From so many stanzas on the client is asked at once what it has; fewer can wait for the next second. */
+    /**
+     * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
+     */
     private static final int ASK_STANZAS = 16;
 
     private static final int ASK_BYTES = 64 * 1024;
@@ -30,7 +33,7 @@ final class Resumption implements StreamManagement {
     private final ManagementLimits limits;
     private final Unacknowledged unacknowledged;
     private final SessionReport report;
-    /** What is sent while it is not known yet what was sent before, by another node; null when it is. */
+    /** The stanzas delivered while the replica of a migrating session is in transit; null at all other times. */
     private @Nullable List<Early> early;
 
     private @Nullable Withheld withheld;
@@ -97,17 +100,20 @@ final class Resumption implements StreamManagement {
         return time;
     }
 
-    /** Whether the session can go on without a connection. */
+    /** Returns whether the session can outlive its connection. */
     boolean isResumable() {
         return !time.isZero();
     }
 
-    /** Whether the session has no connection now. */
+    /** Returns whether the session currently has no connection. */
     boolean isAway() {
         return away;
     }
 
-    /** Gives a stanza to the stream, and keeps it until the client has it; false when it is lost, because the stream is over. */
+    /**
+     * Sends a stanza and keeps it until the client acknowledges it. Returns false if stream management is off and the
+     * stream has closed.
+     */
     boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
         List<Early> waiting = early;
         if (!enabled && waiting == null) {
@@ -162,7 +168,7 @@ final class Resumption implements StreamManagement {
         }
     }
 
-    /** Asks the client what it has, when that is due. */
+    /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged. */
     private void askWhenMany() {
         int given = unacknowledged.size() - (withheld == null ? 0 : withheld.size());
         if (!requested && !resending && (given >= ASK_STANZAS || (given > 0 && unacknowledged.bytes() >= ASK_BYTES))) {
@@ -170,21 +176,24 @@ final class Resumption implements StreamManagement {
         }
     }
 
-    /** Asks the client what it has. */
+    /** Requests an acknowledgement from the client. */
     void ask() {
         requested = true;
         requestedAt = context.nanos();
         session.stream().request();
     }
 
-    /** Asks the client what it has, unless it owes an answer. */
+    /** Requests an acknowledgement, unless a request is outstanding. */
     void askOnce() {
         if (enabled && !requested) {
             ask();
         }
     }
 
-    /** About once a second: whether the client was asked and has said nothing for too long. If it was not, it is asked. */
+    /**
+     * Returns whether the client has been silent for too long after an acknowledgement request. If no request is
+     * outstanding and stanzas are unacknowledged, this sends one. Called about once a second.
+     */
     boolean isOverdue() {
         if (!enabled || away) {
             return false;
@@ -200,7 +209,7 @@ final class Resumption implements StreamManagement {
         return false;
     }
 
-    /** Whether the client has acknowledged all that it was sent. */
+    /** Returns whether the client has acknowledged every stanza. */
     boolean hasAll() {
         return unacknowledged.size() == 0;
     }
@@ -209,12 +218,12 @@ final class Resumption implements StreamManagement {
         return unacknowledged.sent();
     }
 
-    /** Whether the client has acknowledged that many. */
+    /** Returns whether the client has acknowledged at least {@code count} stanzas. */
     boolean has(int count) {
         return unacknowledged.acknowledged() - count >= 0;
     }
 
-    /** More waits for an acknowledgement than is good. */
+    /** Returns whether the unacknowledged stanzas have reached one of the {@link ManagementLimits}. */
     boolean isCrowded() {
         return unacknowledged.size() >= limits.stanzas() || unacknowledged.bytes() >= limits.bytes();
     }
@@ -235,14 +244,17 @@ final class Resumption implements StreamManagement {
         return null;
     }
 
-    // One node after the other.
+    // Replication and migration between nodes.
 
-    /** What another node knows of the session is under way; stanzas wait for it. */
+    /** Buffers outbound stanzas until the replica of this migrating session has been restored. */
     void awaitCopy() {
         early = new ArrayList<>();
     }
 
-    /** Whether the session has not had this one. While that is not known, it is found out later. */
+    /**
+     * Returns false if the stanza is a duplicate. While the replica is in transit this returns true, and
+     * {@link #restore} filters the duplicates.
+     */
     boolean isNew(String sender, int number) {
         if (early != null) {
             report.from(sender, number);
@@ -251,7 +263,11 @@ final class Resumption implements StreamManagement {
         return report.isNew(sender, number);
     }
 
-    /** Goes on where that one was. {@code acknowledged}: what the client says that it has; null when it is not here. */
+    /**
+     * Restores the state of a migrated session.
+     *
+     * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
+     */
     void restore(SessionCopy copy, SessionState state, @Nullable Integer acknowledged) {
         enabled = true;
         time = Duration.ofSeconds(state.seconds());
@@ -276,7 +292,11 @@ final class Resumption implements StreamManagement {
         }
     }
 
-    /** All that another node needs to go on. What others have not had yet the client sends again: later ones would overtake it. */
+    /**
+     * Returns a snapshot from which another node can continue the session. Its handled count excludes stanzas that
+     * their recipients' nodes have not acknowledged. The client must resend those, because later stanzas would
+     * otherwise overtake them.
+     */
     SessionCopy copy() {
         SessionCopy copy = report.copy(taken.had(), unacknowledged.acknowledged());
         copy.committed(taken.committed());
@@ -289,7 +309,7 @@ final class Resumption implements StreamManagement {
         report.write(taken.had(), unacknowledged.acknowledged());
     }
 
-    /** XEP-0198 6. */
+    /** Returns the error for a client that acknowledges more stanzas than it was sent (XEP-0198 6). */
     private StreamError tooHigh(int count) {
         String sent = Integer.toUnsignedString(unacknowledged.sent());
         String said = Integer.toUnsignedString(count);
@@ -303,7 +323,7 @@ final class Resumption implements StreamManagement {
                         .build());
     }
 
-    /** The connection is lost; the session waits for another one, for a while. */
+    /** Detaches the session from its lost connection and starts the resumption timeout. */
     void lost() {
         streamGone();
         away = true;
@@ -322,7 +342,11 @@ final class Resumption implements StreamManagement {
         session.disconnected();
     }
 
-    /** XEP-0198 5: the session goes on with another stream; {@code acknowledged}: how many stanzas the client has. */
+    /**
+     * Resumes the session on another stream (XEP-0198 5).
+     *
+     * @param acknowledged the number of stanzas that the client has received
+     */
     ResumeResult resume(XmppStream other, int acknowledged) {
         if (session.isClosed() || !isResumable()) {
             return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
@@ -347,7 +371,10 @@ final class Resumption implements StreamManagement {
         return new ResumeResult.Resumed(session, taken.again());
     }
 
-    /** A request would overtake the answer to {@code <resume/>}, which stanzas wait for. */
+    /**
+     * Resends the unacknowledged stanzas. No acknowledgement is requested meanwhile, because the request would overtake
+     * the response to {@code <resume/>}, which the stanzas wait for.
+     */
     private void resend() {
         streamGone();
         resending = true;
@@ -355,7 +382,7 @@ final class Resumption implements StreamManagement {
         resending = false;
     }
 
-    /** It goes on elsewhere. */
+    /** Discards the queued stanzas of a session that has moved to another node. */
     void forget() {
         streamGone();
         cancel();
@@ -370,7 +397,7 @@ final class Resumption implements StreamManagement {
         return waiting;
     }
 
-    /** The session is over; gives what the client may not have. */
+    /** Ends the session and returns the stanzas that the client may not have received. */
     List<Unacknowledged.Sent> end() {
         cancel();
         report.end();

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * How many stanzas the last sessions that could have been resumed had taken, for clients that come too late (XEP-0198 5):
- * what is beyond that number they send again. Any thread.
+ * Keeps the handled counts of recently ended resumable sessions. A client that resumes too late is told the count, so
+ * that it resends only the later stanzas (XEP-0198 5). Thread-safe.
  */
 final class ResumptionHistory {
 
@@ -15,7 +15,7 @@ final class ResumptionHistory {
 
     private final Map<String, Past> byId;
 
-    /** Remembers this many. */
+    /** @param most the number of sessions to remember */
     ResumptionHistory(int most) {
         byId = new LinkedHashMap<>() {
             @Override
@@ -34,7 +34,7 @@ final class ResumptionHistory {
         }
     }
 
-    /** Null when it is not known, or of another account. */
+    /** Returns the handled count of a session, or null if the session is unknown or belongs to another account. */
     @Nullable
     Integer taken(String id, BareJid account) {
         Past past;

@@ -26,26 +26,36 @@ import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * Sessions that go on with another node than the one that had them: their client comes here, or nobody has asked for them since
- * their node was lost. One entry of the log moves a session; then the node that knew it last says what it knows.
+ * Moves sessions from other nodes to this one, either because the client resumes here or because this node adopts a
+ * detached session. One log entry moves the session in the directory, and this node then fetches the state from the
+ * node that last had it.
  */
 final class Returning implements Directory.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Returning.class);
 
-    /** Between the identity of a session and the name of who has no account, who has another name the next time. */
+    /**
+     * Separates the session ID from the local part in the resumption ID of an anonymous user, who gets a new name with
+     * each login.
+     */
     private static final char OF = '/';
-    /** How long others keep what is for a session that waits for its client; afterwards its heir does. */
+    /**
+     * How long the senders' nodes buffer stanzas for a session of a failed node. After that, the standby adopts the
+     * session.
+     */
     private static final Duration SOON = Duration.ofSeconds(10);
-    /** How long a client waits here until the node that it comes from is declared lost. */
+    /** How long a resuming client waits for its previous node to answer or be declared lost. */
     private static final Duration PATIENCE = Duration.ofSeconds(8);
 
     private static final Duration LOOK = Duration.ofMillis(50);
     private static final Duration ASK = Duration.ofMillis(250);
 
-    /** A node that lives sends on what others sent there before they knew of the move: that is waited for, and sorted in. */
+    /**
+     * A previous node that is still running forwards the stanzas sent to it before the move was known. The restore
+     * waits this long for them, so that they can be put in order.
+     */
     private static final int STRAGGLERS_MILLIS = 150;
 
-    /** A session that is about to be here. */
+    /** A session whose migration to this node is in progress. */
     private record Coming(ClientSession session, CompletableFuture<SessionCopy> copy) {}
 
     private final Sessions sessions;
@@ -66,7 +76,7 @@ final class Returning implements Directory.Listener {
         this.timers = sessions.context().timers();
     }
 
-    /** What a client is told, to resume the session by (XEP-0198 3). */
+    /** Returns the resumption ID that the client is given (XEP-0198 3). */
     static String nameOf(ClientSession session) {
         String local = session.address().bareJid().local();
         return AnonymousNames.isLike(local) ? session.id() + OF + local : session.id();
@@ -77,7 +87,7 @@ final class Returning implements Directory.Listener {
         return of < 0 ? name : name.substring(0, of);
     }
 
-    /** The session of this name, wherever it is; null when there is none. */
+    /** Returns the directory entry of the session with this resumption ID, or null if there is none. */
     @Nullable
     Binding find(BareJid account, String name) {
         int of = name.indexOf(OF);
@@ -90,12 +100,12 @@ final class Returning implements Directory.Listener {
         return null;
     }
 
-    /** Whether somebody has asked for the session here, and has no answer yet. Any thread. */
+    /** Returns whether a migration of the session to this node is in progress. Thread-safe. */
     boolean isComing(String session) {
         return coming.containsKey(session);
     }
 
-    /** Runs {@code task} a moment later, to look again. */
+    /** Runs {@code task} after a short delay, for retries. */
     <T> CompletionStage<T> soon(Supplier<? extends CompletionStage<T>> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         timers.after(
@@ -212,7 +222,10 @@ final class Returning implements Directory.Listener {
         return left;
     }
 
-    /** One that does not have it may be about to get it, or have left it to its heir a moment ago, which the directory will tell. */
+    /**
+     * Polls the session's node until it confirms that it has the session. A negative answer is not final: that node may
+     * be about to receive the session, or may just have left it to its standby, which the directory will then show.
+     */
     private void askItsNode(Binding known, CompletableFuture<Optional<Binding>> left, AtomicBoolean denied) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         if (now != null && !left.isDone()) {
@@ -246,7 +259,10 @@ final class Returning implements Directory.Listener {
         }
     }
 
-    /** On the heir: who cannot go on ends now; who is not asked for soon waits here like any other session. */
+    /**
+     * Handles a session whose node was lost or fenced. That node suspends its local instance. The standby ends the
+     * session if it has no replica, and otherwise adopts it unless the client resumes soon.
+     */
     @Override
     public void waits(Binding before, Binding after) {
         if (before.node().equals(cluster.self()) && endpoints.get(before.session()) instanceof ClientSession session) {
@@ -267,13 +283,16 @@ final class Returning implements Directory.Listener {
         }
     }
 
-    /** This node serves again, and sees to what has come to wait here meanwhile. */
+    /** Called when this node starts serving, to handle the sessions that were assigned to it in the meantime. */
     void serves() {
         hasServed = true;
         cluster.directory().waiting().forEach(this::inherit);
     }
 
-    /** Not before it serves: a node that starts reads old entries again, of sessions that have long gone on elsewhere. */
+    /**
+     * Schedules the adoption of an orphaned session, or ends it if there is no state for it. This does nothing until
+     * the node is serving, because a starting node replays old log entries about sessions that have long since moved.
+     */
     private void inherit(Binding known) {
         if (!cluster.serving() || waiting(known) == null) {
             return;
@@ -292,7 +311,7 @@ final class Returning implements Directory.Listener {
                         && (session.isResumable() || session.isArriving()));
     }
 
-    /** Null when it does not wait here any more. */
+    /** Returns the session's current directory entry if it is still waiting for takeover by this node, or else null. */
     private @Nullable Binding waiting(Binding known) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         return now != null

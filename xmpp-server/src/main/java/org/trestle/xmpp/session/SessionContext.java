@@ -5,9 +5,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.stream.LoginWatch;
 
 /**
- * What every endpoint of a node shares.
+ * The dependencies that all endpoints of a node share.
  *
- * @param position how far this node knows the directory, see {@link org.trestle.cluster.api.Directory#position}
+ * @param position the log index up to which this node has applied the directory; see
+ *     {@link org.trestle.cluster.api.Directory#position}
  */
 public record SessionContext(
         Switchboard switchboard,

@@ -14,8 +14,8 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * All that another node needs to go on with a session. The heir of the session's node has one, and is told each change in a word.
- * Whoever keeps one for others to change guards it.
+ * The state from which another node can continue a session. The standby holds one replica per session and applies each
+ * change as a replication record. This class is not thread-safe: code that shares an instance synchronizes on it.
  */
 public final class SessionCopy {
     private static final int STATE = 2;
@@ -29,10 +29,13 @@ public final class SessionCopy {
     private static final int STANZA_OVERHEAD_BYTES = 32;
     private static final int PRESENT_OVERHEAD_BYTES = 152;
 
-    /** Somebody whose presence the client has; {@code session} is empty when it is none. */
+    /**
+     * A sender whose available presence the client has received. {@code session} is empty if the sender is not a client
+     * session.
+     */
     public record Present(String jid, String session) {}
 
-    /** Something that every node reads in the log, and says to those who are connected to it. */
+    /** A stanza that every node derives from the replicated log and delivers to its own sessions. */
     private record FromLog(long entry, int place, Stanza stanza, int sharedBytes) {
         boolean isAfter(long otherEntry, int otherPlace) {
             return entry > otherEntry || (entry == otherEntry && place > otherPlace);
@@ -44,7 +47,7 @@ public final class SessionCopy {
     private int handled;
     private int acknowledged;
     private final Deque<byte[]> unacknowledged = new ArrayDeque<>(2);
-    /** What waits for the client takes so much. */
+    /** The size of the stanzas that are queued for the client. */
     private long bytes;
 
     /** The part of {@link #bytes} that another replica is charged for. */
@@ -74,7 +77,7 @@ public final class SessionCopy {
         this.place = place;
     }
 
-    /** The full Jid of the session. */
+    /** Returns the full JID of the session. */
     public String address() {
         return address;
     }
@@ -97,14 +100,17 @@ public final class SessionCopy {
         }
     }
 
-    // Words, as the session's node writes them, and as they are heard.
+    // Replication records, which the session's node writes and the standby applies.
 
     static void writeState(ByteBuf out, SessionState state) {
         out.writeByte(STATE);
         bytes(out, state.encode());
     }
 
-    /** {@code sender}, {@code number}: of the stanza's sender, see {@link Heard}; {@code entry}, {@code place}: in the log. */
+    /**
+     * Writes the record of an outbound stanza. {@code sender} and {@code number} identify it for {@link Heard};
+     * {@code entry} and {@code place} are its position in the log, or 0 if it does not come from the log.
+     */
     static void writeSent(ByteBuf out, String sender, int number, long entry, int place, Unacknowledged.Sent sent) {
         out.writeByte(SENT);
         StanzaBytes.text(out, sender);
@@ -127,7 +133,7 @@ public final class SessionCopy {
         StanzaBytes.text(out, who.session);
     }
 
-    /** Takes the next word. */
+    /** Applies the next replication record in the buffer. */
     public void hear(ByteBuf in) {
         int kind = in.readByte();
         switch (kind) {
@@ -150,7 +156,7 @@ public final class SessionCopy {
             }
             case PRESENT -> present(true, new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
             case ABSENT -> present(false, new Present(StanzaBytes.text(in), StanzaBytes.text(in)));
-            default -> throw new IllegalArgumentException("a word of kind " + kind);
+            default -> throw new IllegalArgumentException("unknown replication record type " + kind);
         }
     }
 
@@ -161,7 +167,7 @@ public final class SessionCopy {
         acknowledged = count;
     }
 
-    // What the log says.
+    // Stanzas from the replicated log.
 
     private void said(long newEntry, int newPlace) {
         if (newEntry != 0) {
@@ -176,10 +182,11 @@ public final class SessionCopy {
     }
 
     /**
-     * The log says this to the session. Its node says so, too, and when that does not happen any more, it was not said.
+     * Queues a stanza that the log has produced for the session. It is removed when the session's node reports having
+     * sent it, so whatever remains after that node fails was never sent.
      *
      * @param shared whether another replica holds the same payload and is charged for it
-     * @return false when more waits for the client than these limits allow
+     * @return false if the stanzas queued for the client exceed the limits
      */
     public boolean tell(Stanza stanza, long newEntry, int newPlace, boolean shared, ManagementLimits limits) {
         FromLog said = new FromLog(newEntry, newPlace, stanza, shared ? stanza.payload().length : 0);
@@ -191,12 +198,12 @@ public final class SessionCopy {
         return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
     }
 
-    /** Another node tells the session what the log says. */
+    /** Stops queuing stanzas from the log, because the session's new node delivers them itself. */
     public void stopTelling() {
         isTold = false;
     }
 
-    // All of it.
+    // Full snapshots.
 
     public void write(ByteBuf out) {
         StanzaBytes.text(out, address);
@@ -282,26 +289,26 @@ public final class SessionCopy {
     private static byte[] bytes(ByteBuf in) {
         long length = StanzaBytes.number(in);
         if (length > in.readableBytes()) {
-            throw new IllegalArgumentException("a copy is cut short");
+            throw new IllegalArgumentException("truncated session replica");
         }
         byte[] bytes = new byte[(int) length];
         in.readBytes(bytes);
         return bytes;
     }
 
-    /** For words about a session that is not known. */
+    /** Returns a throwaway replica that consumes the records of an unknown session. */
     public static SessionCopy unknown() {
         return new SessionCopy("", new byte[0], 0, 0, new Heard(), 0, 0);
     }
 
-    /** The session is over without its client: what it may not have goes where it would have gone (XEP-0198 5). */
+    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
     public void undelivered(Switchboard switchboard, String session) {
         for (Unacknowledged.Sent sent : unacknowledged()) {
             switchboard.undelivered(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
         }
     }
 
-    // For the session that goes on.
+    // Accessors for building a snapshot and restoring a session from it.
 
     SessionState state() {
         return SessionState.decode(state);

@@ -3,20 +3,22 @@ package org.trestle.xmpp.session;
 import java.time.Duration;
 
 /**
- * What one endpoint may use. Every limit that bites is counted.
+ * The limits of one endpoint. Each time a limit takes effect, a metric counts it.
  *
- * @param maxSessions sessions of one account in the whole cluster; the next bind is refused (setting {@code max_sessions})
- * @param maxDirected addresses that one session may have sent directed presence to; the next is bounced
- * @param excess bytes of stanzas written to a stream that does not take more, on their way when its sources were stopped; the
- *     next stanza is bounced. Less than what the stream itself bears (maxWaiting of its limits), which would end it
- * @param presences addresses whose presence one receiver is known to have; more are delivered without being remembered
- * @param hold how long who writes to slow receivers is not read at a stretch; then it goes on, and what it sends to them
- *     waits up to {@code excess} or is bounced
- * @param slowReader how long a peer may leave its stream unread before it is closed
- * @param idle how long a peer may be silent before it is asked whether it lives (XEP-0199); a white space, from either side,
- *     is a sign of life (RFC 6120 4.6.1), and after half of this time it is sent one
- * @param answer how long it may take to answer that
- * @param management of sessions that have their stanzas acknowledged
+ * @param maxSessions the sessions of one account in the whole cluster; further bindings are refused (setting
+ *     {@code max_sessions})
+ * @param maxDirected the recipients of one session's directed presence; presence to further addresses is bounced
+ * @param excess the bytes that are still written to a stream after it has become unwritable; further stanzas are
+ *     bounced. This must be less than the stream's own limit (maxWaiting), which would close it
+ * @param presences the senders whose presence is tracked for one recipient; further presence is delivered but not
+ *     tracked
+ * @param hold the longest continuous pause of a sender with slow recipients; afterwards its stanzas for them are queued
+ *     up to {@code excess} or bounced
+ * @param slowReader how long a peer may leave its stream unread before it is disconnected
+ * @param idle how long a peer may be silent before it is pinged (XEP-0199); whitespace counts as activity (RFC 6120
+ *     4.6.1), and the server sends a whitespace keepalive after half of this time
+ * @param answer how long the peer may take to answer a ping
+ * @param management the limits of sessions with stream management
  * @param memory the limits of all endpoints of the node together
  * @param capacity how many sessions the node admits
  */
@@ -33,7 +35,7 @@ public record SessionLimits(
         MemoryLimits memory,
         SessionCapacity capacity) {
 
-    /** What a node uses when nothing is configured. */
+    /** The limits that apply when none are configured. */
     public static final SessionLimits DEFAULT = new SessionLimits(
             50,
             1_000,
@@ -44,7 +46,7 @@ public record SessionLimits(
             Duration.ofSeconds(120),
             Duration.ofSeconds(30));
 
-    /** With the usual limits of stream management. */
+    /** Uses the default limits for stream management. */
     public SessionLimits(
             int maxSessions,
             int maxDirected,

@@ -3,7 +3,7 @@ package org.trestle.xmpp.session;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/** Counters of the endpoints of this node: limits that bit, and streams that were ended for a reason. */
+/** Counters for this node's endpoints: limits that took effect, and streams that the server closed, by cause. */
 public final class SessionMeters {
     private final Counter full;
     private final Counter slow;
@@ -69,12 +69,12 @@ public final class SessionMeters {
         held.increment();
     }
 
-    /** A source was not stopped, because slow receivers have stopped it for long enough already. */
+    /** Counts a sender that was not paused because its pause allowance was used up. */
     void notHeld() {
         notHeld.increment();
     }
 
-    /** A source went on although a receiver still does not read. */
+    /** Counts a sender that was resumed although a recipient is still slow. */
     void holdExpired() {
         holdExpired.increment();
     }
@@ -91,7 +91,7 @@ public final class SessionMeters {
         overrun.increment();
     }
 
-    /** A session has lost its connection and can be resumed. */
+    /** Counts a resumable session that lost its connection. */
     void lost() {
         lost.increment();
     }
@@ -104,12 +104,12 @@ public final class SessionMeters {
         notResumed.increment();
     }
 
-    /** Nobody came to resume a session. */
+    /** Counts a detached session that expired without being resumed. */
     void resumptionOver() {
         resumptionOver.increment();
     }
 
-    /** More was sent to a session without a connection than it may keep. */
+    /** Counts a detached session that ended because its queue reached the limit. */
     void crowded() {
         crowded.increment();
     }
@@ -122,7 +122,7 @@ public final class SessionMeters {
         conflicts.increment();
     }
 
-    /** A peer sent from an address that is not its own. */
+    /** Counts a stanza whose {@code from} address does not belong to the peer. */
     public void strayFrom() {
         strayFrom.increment();
     }

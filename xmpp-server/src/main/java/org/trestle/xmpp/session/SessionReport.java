@@ -5,7 +5,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
-/** What the heir of this node is told of one session that can be resumed. Confined to the loop of the session. */
+/**
+ * Encodes the changes of one resumable session as replication records for the standby. It also owns the session's
+ * duplicate filter. Confined to the session's event loop.
+ */
 final class SessionReport {
     /** The duplicate filter keeps this many senders while the node is short of memory. */
     private static final int SENDERS_UNDER_PRESSURE = 64;
@@ -13,17 +16,20 @@ final class SessionReport {
     private final ClientSession session;
     private final Copies copies;
     private @Nullable Heard heard;
-    /** Of the stanza that is being delivered. */
+    /** The sender's session ID for the stanza being delivered. */
     private String sender = "";
 
     private int number;
-    /** Where the log says what is being delivered; 0 when it does not come from there. */
+    /** The log index of the stanza being delivered, or 0 if it does not come from the log. */
     private long entry;
 
     private int place;
     private long lastEntry;
     private int lastPlace;
-    /** What only this node has until the heir has heard of it, and its sender does not send again. */
+    /**
+     * Stanzas that exist only on this node until the standby acknowledges them, because their sender cannot resend
+     * them.
+     */
     private final Deque<Unique> unique = new ArrayDeque<>(0);
 
     private boolean isTold;
@@ -40,7 +46,9 @@ final class SessionReport {
         this.copies = copies;
     }
 
-    /** From now on the heir is told; also when it should have been before, and nobody was there. */
+    /**
+     * Starts replication with a full snapshot. If there is no standby yet, the snapshot is sent when one is assigned.
+     */
     void begin() {
         isTold = true;
         isPaused = false;
@@ -86,7 +94,10 @@ final class SessionReport {
         return isTold;
     }
 
-    /** What the heir knows stays as it is: something that was said of the session may be lost, and what follows would not fit. */
+    /**
+     * Stops replication and leaves the replica unchanged, because a record may have been lost and later ones would be
+     * inconsistent. Stanzas that exist only here are set aside until this node serves again.
+     */
     void stop() {
         isTold = false;
         isPaused = false;
@@ -105,7 +116,7 @@ final class SessionReport {
         session.memory().replicated(false);
     }
 
-    /** Whether the session has not had this stanza, by its sender's number. */
+    /** Records the sender's sequence number and returns false if the stanza is a duplicate. */
     boolean isNew(String from, int by) {
         Heard known = heard;
         if (known == null) {
@@ -116,7 +127,7 @@ final class SessionReport {
         return known.isNew(from, by);
     }
 
-    /** Of the stanza that is being delivered. */
+    /** Sets the sender and sequence number of the stanza being delivered. */
     void from(String who, int by) {
         sender = who;
         number = by;
@@ -130,7 +141,7 @@ final class SessionReport {
         return number;
     }
 
-    /** What follows is in the log there; 0: no more. */
+    /** Sets the log position of the stanzas delivered next. An index of 0 clears it. */
     void fromLog(long newEntry, int newPlace) {
         entry = newEntry;
         place = newPlace;
@@ -159,7 +170,7 @@ final class SessionReport {
         }
     }
 
-    /** One of the counts is another. */
+    /** Schedules the replication of the handled and acknowledged counts. */
     void counted() {
         if (isTold && !isTouched && copies.isOn()) {
             isTouched = true;
@@ -167,7 +178,7 @@ final class SessionReport {
         }
     }
 
-    /** Something in the {@link SessionState} is another. */
+    /** Schedules the replication of the {@link SessionState}. */
     void changed() {
         pauseIfTooLarge();
         if (isTold) {
@@ -176,7 +187,7 @@ final class SessionReport {
         }
     }
 
-    /** At the end of the turn. */
+    /** Writes the scheduled records. Called at the end of the event loop iteration. */
     void write(int handled, int acknowledged) {
         isTouched = false;
         if (isPaused) {

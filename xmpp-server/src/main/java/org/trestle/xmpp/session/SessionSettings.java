@@ -3,7 +3,9 @@ package org.trestle.xmpp.session;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
 
-/** What counts for the sessions of the whole cluster, whether an operator has set it or not. Any thread. */
+/**
+ * The effective cluster-wide session settings: the operator's value if there is one, or else the default. Thread-safe.
+ */
 final class SessionSettings {
     private final Tables tables;
     private final SessionLimits limits;

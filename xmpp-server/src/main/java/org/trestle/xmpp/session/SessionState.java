@@ -11,15 +11,15 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * What changes seldom in a session.
+ * The part of a session's replicated state that rarely changes.
  *
- * @param seconds for how long it can be resumed
- * @param uncounted stanzas of the client that were taken before they were counted (XEP-0198 4)
- * @param roster the version of the roster that the client has; negative when it has not asked for it
- * @param greeted whether it had the message of the day
- * @param marks what features remember of it
- * @param presence what it last said to everybody; null while it is not available
- * @param directed who was told directly
+ * @param seconds the resumption timeout
+ * @param uncounted the number of inbound stanzas handled before stream management was enabled (XEP-0198 4)
+ * @param roster the roster version that the client has; negative if it has not requested its roster
+ * @param greeted whether the message of the day was sent
+ * @param marks the flags that features have set on the session
+ * @param presence the last broadcast presence; null while the session is not available
+ * @param directed the recipients of directed presence
  */
 record SessionState(
         long seconds,

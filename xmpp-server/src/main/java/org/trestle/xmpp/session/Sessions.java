@@ -35,14 +35,17 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The client sessions of this node: binds resources (RFC 6120 7) in the directory, ends the session that lost its Jid to a
- * newer one ({@code conflict}), and gives Jids back, for as long as it takes.
+ * Manages the client sessions of this node. It binds resources in the directory (RFC 6120 7), resumes sessions, ends a
+ * session with {@code conflict} when a newer one takes its JID, and removes the directory entries of ended sessions.
  */
 public final class Sessions implements StreamHost, AutoCloseable {
-    /** The replicated table of accounts, whose keys are bare Jids. */
+    /** The replicated table of accounts, keyed by bare JID. */
     private static final String ACCOUNTS = "users";
 
-    /** Of a program that others depend on: what one sends to somebody in a call grows with the call. Fits what receivers may leave unread. */
+    /**
+     * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It fits
+     * within the output that a recipient may leave unread.
+     */
     private static final int LARGEST = 2 * 1024 * 1024;
 
     private final Cluster cluster;
@@ -111,7 +114,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return cluster.self();
     }
 
-    /** Sessions of this node. */
+    /** Returns the number of sessions on this node. */
     public int size() {
         return count.get();
     }
@@ -170,7 +173,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return features.welcome(newcomer);
     }
 
-    /** For how long a session of this account can be resumed, at most. */
+    /** Returns the maximum resumption timeout for sessions of this account. */
     Duration resumable(BareJid account) {
         ManagementLimits limits = context.limits().management();
         return features.isSoonMissed(account) ? limits.briefResumption() : limits.resumption();
@@ -191,7 +194,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return accepting() ? features.stranger(domain, request, peer) : null;
     }
 
-    /** What {@code xmpp motd add} set, or null. */
+    /** Returns the text set with {@code xmpp motd add}, or null. */
     @Nullable
     String messageOfTheDay() {
         return settings.messageOfTheDay();
@@ -224,7 +227,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return claims.bind(stream, account, resource);
     }
 
-    /** A session that wants a Jid: from now on stanzas can come to it. */
+    /**
+     * Registers a session before its directory entry is committed, so that stanzas can reach it as soon as the entry
+     * exists.
+     */
     void begun(ClientSession session) {
         endpoints.add(session);
         count.incrementAndGet();
@@ -265,8 +271,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     /**
-     * Whether who has logged in as {@code account} may go on as {@code former}. Without an account one has another name each
-     * time (XEP-0175), and is known by the identity of the session, which nobody else has.
+     * Returns whether a client authenticated as {@code account} may resume a session of {@code former}. An anonymous
+     * user gets a new name with each login (XEP-0175), so knowing the secret session ID is the proof of ownership.
      */
     private boolean isOf(BareJid former, BareJid account) {
         return former.equals(account)
@@ -277,13 +283,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return AnonymousNames.isLike(jid.local()) && cluster.tables().get(ACCOUNTS, jid.toString()) == null;
     }
 
-    /** What the session tells the cluster of itself. */
+    /** Updates the session's {@link Availability} attributes in the directory. */
     CompletionStage<Void> publish(ClientSession session, byte[] attributes) {
         FullJid jid = session.address();
         return cluster.directory().update(jid.bareJid().toString(), jid.resource(), session.id(), attributes);
     }
 
-    /** The available sessions of the account, in the whole cluster. */
+    /** Returns the account's available sessions on all nodes. */
     List<Binding> available(FullJid jid) {
         List<Binding> available = new ArrayList<>();
         for (Binding binding : cluster.directory().bindings(jid.bareJid().toString())) {
@@ -294,14 +300,14 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return available;
     }
 
-    /** The session goes on with another node. On its loop. */
+    /** Unregisters a session and leaves its directory entry in place. Runs on the session's event loop. */
     void left(ClientSession session) {
         endpoints.remove(session);
         count.decrementAndGet();
         admission.closed(session);
     }
 
-    /** Called once by each session, on its loop. */
+    /** Unregisters an ended session and removes its directory entry. Called once per session, on its event loop. */
     void ended(ClientSession session) {
         left(session);
         past.add(session);
@@ -312,13 +318,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
     }
 
-    /** Takes the entry of a session out of the directory, for as long as it takes. */
+    /** Removes a session's directory entry, retrying until that succeeds. */
     void giveBack(FullJid jid, String session) {
         String account = jid.bareJid().toString();
         unbinds.giveBack(session, () -> cluster.directory().unbind(account, jid.resource(), session));
     }
 
-    /** An account that was removed has no sessions. */
+    /** Ends the sessions of a deleted account. */
     private void accounts(@Nullable Row before, @Nullable Row after) {
         if (before == null || after != null) {
             return;
@@ -340,15 +346,16 @@ public final class Sessions implements StreamHost, AutoCloseable {
             return;
         }
         if (session.isParting()) {
-            return; // it has given its Jid back itself
+            return; // The session has removed its own directory entry.
         }
         if (cause == Directory.Cause.CLOSED) {
-            // One that has ended is no endpoint any more: somebody else has given its Jid back.
+            // The session is still registered, so it did not remove the entry itself.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));
         } else if (cause == Directory.Cause.REPLACED) {
             context.meters().conflict();
-            // Whose client would not come back from a conflict was silent, but may live.
+            // An infrastructure client that failed the liveness check may still be running, and would not reconnect
+            // after a conflict.
             session.close(StreamError.of(
                     features.isNeeded(session.address().bareJid())
                             ? StreamError.Condition.RESET
@@ -360,7 +367,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
     }
 
-    /** This node serves, for the first time or again. */
+    /** Called whenever this node starts serving. */
     public void serves() {
         returning.serves();
     }
@@ -382,7 +389,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
     }
 
-    /** Ends the sessions with this error; no more are bound after {@link #close}. */
+    /** Ends all sessions with this error. Call {@link #close} first to prevent new bindings. */
     public void end(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession) {

@@ -10,19 +10,18 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * What operators set for all nodes at once, one row each: here is every one, with its name and its type. A row's value is
- * text. Any thread.
+ * A typed cluster-wide setting, stored as text in one replicated row. All such settings are declared here. Thread-safe.
  *
- * @param name the key of its row
+ * @param name the key of the row
  */
 public record Setting<T>(String name, Function<String, @Nullable T> read, Function<T, String> write) {
     /** The replicated table. */
     public static final String TABLE = "settings";
 
-    /** The primary domain, which call bridges live under. */
+    /** The primary domain. Call bridges connect as its subdomains. */
     public static final Setting<String> DOMAIN = text("domain");
 
-    /** The most sessions of one user at once. */
+    /** The maximum number of concurrent sessions per account. */
     public static final Setting<Integer> MAX_SESSIONS =
             new Setting<>("max_sessions", Integer::valueOf, most -> Integer.toString(most));
 
@@ -34,25 +33,25 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
     public static final Setting<Integer> PERSISTENT_ROOMS =
             new Setting<>("room.max_persistent", Integer::valueOf, most -> Integer.toString(most));
 
-    /** What becomes of a login whose resource is taken. */
+    /** The policy for a client that binds a resource which is in use. */
     public static final Setting<ConflictPolicy> RESOURCE_CONFLICT =
             new Setting<>("resource_conflict", ConflictPolicy::of, ConflictPolicy::word);
 
-    /** The message of the day, which sessions get when they begin. */
+    /** The message of the day, which each session receives when it first becomes available. */
     public static final Setting<String> MOTD = text("motd");
 
-    /** What an account gets at its first login. */
+    /** The message that an account receives at its first login. */
     public static final Setting<String> WELCOME = text("welcome");
 
-    /** Whether people make accounts themselves (XEP-0077); no row means that they do not. */
+    /** Whether in-band registration (XEP-0077) is enabled. It is disabled if the row is absent. */
     public static final Setting<Boolean> REGISTRATION = new Setting<>("registration", any -> true, open -> "on");
 
-    /** The addresses for a role (XEP-0157), none of which has a space in it. */
+    /** The contact addresses for a role (XEP-0157). They must not contain spaces. */
     public static Setting<List<String>> contact(String role) {
         return new Setting<>("contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));
     }
 
-    /** Whether people log in to this domain without an account (XEP-0175); no row means that they do not. */
+    /** Whether this domain allows anonymous logins (XEP-0175). They are disabled if the row is absent. */
     public static Setting<Boolean> anonymous(String domain) {
         return new Setting<>("anonymous." + domain, any -> true, open -> "on");
     }
@@ -61,20 +60,20 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
         return new Setting<>(name, Function.identity(), Function.identity());
     }
 
-    /** What is set; null when nothing is. */
+    /** Returns the value, or null if it is not set. */
     public @Nullable T get(Tables tables) {
         Row row = tables.get(TABLE, name);
         return row == null ? null : read.apply(new String(row.value(), StandardCharsets.UTF_8));
     }
 
-    /** Adds to a change that this is set; null takes it back. */
+    /** Adds the update of this setting to a change. A null value unsets it. */
     public Change.Builder put(Change.Builder change, @Nullable T value) {
         return value == null
                 ? change.delete(TABLE, name)
                 : change.put(TABLE, name, write.apply(value).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Sets it for all nodes; null takes it back. */
+    /** Commits a value for all nodes. A null value unsets the setting. */
     public CompletionStage<Tables.Outcome> set(Tables tables, @Nullable T value) {
         return tables.commit(put(Change.of(), value).build());
     }

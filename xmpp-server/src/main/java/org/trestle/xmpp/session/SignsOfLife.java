@@ -7,11 +7,14 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 
-/** Whether the client of a session answers now, whichever node it is connected to. Any thread. */
+/** Checks whether the client of a session on any node still responds. Thread-safe. */
 final class SignsOfLife {
     private static final String SUBJECT = "session-answers";
 
-    /** How long a client may take, and what it sends is noticed about a second later. Nodes wait for each other's answers for three. */
+    /**
+     * How long the client has to respond, including the second that it takes to notice the response. This must be less
+     * than the 3 s timeout of requests between nodes.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final Cluster cluster;
@@ -29,7 +32,7 @@ final class SignsOfLife {
                                 .thenApply(lives -> new byte[] {(byte) (lives ? 1 : 0)}));
     }
 
-    /** Completes with false when nobody can say. */
+    /** Completes with whether the client responded, or with false if its node cannot be asked. */
     CompletionStage<Boolean> of(Binding binding) {
         return binding.node().equals(cluster.self())
                 ? here(binding.session())

@@ -3,23 +3,26 @@ package org.trestle.xmpp.session;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * Somebody who sends stanzas and can be asked to stop: a stream of this node, or an address behind another node. Each
- * holder counts once; reading goes on when the last one has let go. Any thread.
+ * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Each holder counts once,
+ * and reading resumes when the last holder has released it. Thread-safe.
  */
 public interface Source {
 
     /** Returns how far the sender is trusted. */
     Priority priority();
 
-    /** Stops reading from it because {@code holder} cannot take more; the same holder again changes nothing. */
+    /**
+     * Pauses reading from this sender because {@code holder} is congested. Repeated calls with the same holder have no
+     * further effect.
+     */
     void hold(Object holder);
 
-    /** {@code holder} takes stanzas again, or is gone. */
+    /** Withdraws the pause request of {@code holder}, which has recovered or closed. */
     void release(Object holder);
 
     /**
-     * The stanza that came with this source was given to the socket of a component, and all before it; or it needs nobody's care any
-     * more. Whoever has to know is told with {@link Switchboard#tellWritten}.
+     * Records that this source's stanza, and all earlier ones, were written to a component's socket or deliberately
+     * dropped. {@link Switchboard#tellWritten} sends the receipt to the sender's node.
      */
     default void written() {}
 }

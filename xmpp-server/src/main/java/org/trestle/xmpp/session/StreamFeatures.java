@@ -10,28 +10,32 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What stands above sessions does for clients before they are sessions. Any event loop. */
+/** What the features contribute to a client's stream before its session exists. Called on any event loop. */
 public interface StreamFeatures {
 
-    /** The elements in the stream features (RFC 6120 4.3.2) for a client that has authenticated, or has not. */
+    /** Returns the stream features (RFC 6120 4.3.2) to offer before or after authentication. */
     List<Element> offered(boolean authenticated);
 
     /**
-     * Whether this account is of a program that others depend on. Its sessions keep their resource as long as they answer, because it
-     * does not come back from a conflict; and what it sends may be larger.
+     * Returns whether this account belongs to a program that calls depend on, such as the Jitsi focus. Its sessions
+     * keep their resource as long as they respond, because such a program does not reconnect after a conflict. It may
+     * also send larger stanzas.
      */
     boolean isNeeded(BareJid account);
 
-    /** Whether others suffer while this account seems to be there and is not: its sessions can be resumed for a minute only. */
+    /**
+     * Returns whether a detached session of this account disturbs other users by appearing to be online. Such sessions
+     * can be resumed for at most a minute.
+     */
     boolean isSoonMissed(BareJid account);
 
-    /** What somebody who has just logged in is sent before he hears that he has. */
+    /** Returns the stanzas to send to a new session before its resource binding result. */
     List<Stanza> welcome(FullJid newcomer);
 
     /**
-     * Answers a request of a client that has not authenticated; null when it must authenticate first.
+     * Answers an IQ request from an unauthenticated client. Returns null if the client must authenticate first.
      *
-     * @param domain that the client has asked for
+     * @param domain the domain in the client's stream header
      * @param peer the address of the client
      */
     @Nullable

@@ -7,58 +7,76 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Takes the stanzas of endpoints, with both addresses set, and brings them where they belong. Implemented by route. */
+/** The interface through which endpoints route stanzas. The route package implements it. */
 public interface Switchboard {
 
     /**
      * Routes a stanza.
      *
-     * @param stanza has {@code to} and {@code from}; that the sender may use this {@code from} is checked already
-     * @param source who is asked to stop sending when the receiver is slow; null for stanzas made by this server
+     * @param stanza a stanza with {@code to} and {@code from}; the caller has verified that the sender may use this
+     *     {@code from}
+     * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
      */
     void route(Stanza stanza, @Nullable Source source);
 
     /**
-     * Keeps a message with which this node can do nothing before it serves again, and then routes it; false when it cannot. Any
-     * thread.
+     * Keeps a message until this node is serving again, and then routes it. Returns false if it cannot be kept.
+     * Thread-safe.
      */
     default boolean later(Message message) {
         return false;
     }
 
-    /** The same for what a session may have had: it knows that by the {@code number} that its {@code sender} has given it. */
+    /**
+     * Keeps a stanza for one session until this node is serving again. The session may already have received it, and
+     * detects that by {@code sender} and {@code number}.
+     */
     default void later(String session, Stanza stanza, String sender, int number) {}
 
-    /** Tells others now what this event loop has given to components; see {@link Source#written}. */
+    /**
+     * Sends other nodes the receipts for stanzas that this event loop has written to components; see
+     * {@link Source#written}.
+     */
     default void tellWritten() {}
 
-    /** The connection of a component is gone, and this was not given to its socket: it goes to the next one. */
+    /**
+     * Reroutes a stanza to a component's next connection, because it was not written before {@code connection} closed.
+     */
     default void unwritten(Stanza stanza, Source source, String connection) {}
 
-    /** A component has lost a connection, and not ended it: what is for it waits a while for the next one. Any thread. */
+    /**
+     * Reports that a component lost a connection unexpectedly. Stanzas for it are buffered for a while, until it
+     * reconnects. Thread-safe.
+     */
     default void away(String domain) {}
 
-    /** All nodes know that a connection of a component is over, and nothing more is given to its socket. On the loop that it had. */
+    /**
+     * Reports that every node has seen a component connection leave the directory, and that nothing more is written to
+     * its socket. Runs on the connection's event loop.
+     */
     default void over(String connection) {}
 
-    /** A session that has moved is on this node now. */
+    /** Reports that a migrating session is now registered on this node. */
     default void arrived(Binding here) {}
 
-    /** Whose presence the session has. */
+    /** Returns the senders whose available presence the session has received. */
     default Set<SessionCopy.Present> presentTo(ClientSession session) {
         return Set.of();
     }
 
-    /** A session that comes from another node has the presence of these; some may have gone meanwhile. */
+    /**
+     * Restores the presence tracking of a migrated session. Some of the senders may have gone offline in the meantime.
+     */
     default void present(ClientSession session, Set<SessionCopy.Present> known) {}
 
     /**
-     * A session that has ended may not have got this: it goes to whom it would go if the session had ended before.
+     * Reroutes a stanza that an ended session did not acknowledge, as if the session had ended before the stanza was
+     * sent.
      *
-     * @param copy whether others got it too
+     * @param copy whether other recipients also got the stanza
      * @param at when it was sent to the session
-     * @param position how far this node knew the directory then: who came later was sent nothing of it
-     * @param session the identity of the session
+     * @param position the directory's log index at that time; sessions bound later cannot have received it
+     * @param session the ID of the ended session
      */
     default void undelivered(Stanza stanza, boolean copy, Instant at, long position, String session) {
         route(stanza, null);

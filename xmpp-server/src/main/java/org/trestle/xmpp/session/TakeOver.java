@@ -7,31 +7,33 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Keeps the order of stanzas for a session that took its Jid over from another node. What was under way to the former
- * session is sent after this one, and may come behind what the same sender has sent here since: such a stanza is overtaken,
- * and must not be delivered (RFC 6120 10.1). Only for a while, and for a bounded number of senders. On the session's loop.
+ * Preserves stanza order (RFC 6120 10.1) for a session that has rebound a full JID from another node. Stanzas in flight
+ * to the previous session are forwarded here, and may arrive after later stanzas that the same sender has sent
+ * directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a limited number
+ * of senders. Confined to the session's event loop.
  */
 final class TakeOver {
-    /** Senders that are remembered; of more nobody can tell. */
+    /** The number of senders that are tracked. Reordering is not detected for further senders. */
     static final int MOST = 1_000;
 
-    /** How long a stanza can be under way to the former session. */
+    /** How long a stanza can be in flight to the previous session. */
     static final Duration UNDER_WAY = Duration.ofSeconds(10);
 
-    /** The shortest way that a stanza of each sender has come. */
+    /** The lowest hop count seen from each sender. */
     private final Map<Jid, Integer> heard = new HashMap<>();
 
     private final long end;
 
-    /** {@code now} as {@link SessionContext#nanos} says. */
+    /** @param now the current time of {@link SessionContext#nanos} */
     TakeOver(long now) {
         end = now + UNDER_WAY.toNanos();
     }
 
     /**
-     * Whether a stanza of this sender is overtaken: the more often it was sent after its receiver, the older it is.
+     * Returns whether a stanza has been overtaken. A stanza with more hops is older than one with fewer hops from the
+     * same sender.
      *
-     * @param hops as the router counts them: up to one when it was sent straight to this session
+     * @param hops the router's hop count, which is at most 1 for a stanza sent directly to this session
      */
     boolean isOvertaken(@Nullable Jid from, int hops) {
         if (from == null) {

@@ -7,21 +7,26 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 
 /**
- * How many stanzas of its client a session has taken, and what the client may forget (XEP-0198 4). Whoever goes on with the session
- * after this node must not ask for less than the client was told, nor for more than others have: what was on its way to them is lost
- * with this node. So the heir is told what others have had, and the client what the heir knows. Others know by its number what comes
- * twice. Counts are unsigned numbers of 32 bits that begin again at zero. Confined to the loop of the session.
+ * Tracks a session's inbound stanzas and decides which handled count the client may be told (XEP-0198 4).
+ *
+ * <p>A node that continues the session after a failover reports the count in the replica. That count must not be lower
+ * than one that the client was already told. It must also not include stanzas that their recipients' nodes have not
+ * received, because those are lost with this node. A count therefore advances in two steps: it is replicated once the
+ * recipients' nodes have acknowledged the stanzas, and reported to the client once the standby has acknowledged it.
+ * Recipients filter resent stanzas by sequence number.
+ *
+ * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
  */
 final class Taken {
-    /** So long a client waits for an acknowledgement of all that it has sent. */
+    /** How long a client waits for a full acknowledgement before it gets a partial one. */
     private static final Duration LATE = Duration.ofSeconds(3);
-    /** Who asks again and again hears of the last ones. */
+    /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
     private static final int MOST_REQUESTS = 64;
 
     /** After this many further stanzas {@link #committed} is forgotten, long before the numbers wrap around. */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
-    /** Somebody who waits until so many stanzas are safe. */
+    /** An acknowledgement request that is answered when {@code count} stanzas are safe. */
     private record Request(int count, IntConsumer answer) {}
 
     private final ClientSession session;
@@ -31,11 +36,14 @@ final class Taken {
     private final Deque<Request> requests = new ArrayDeque<>(0);
     private long waitingSince;
     private int all;
-    /** So many of all came before they were counted. */
+    /** The number of stanzas received before stream management was enabled. */
     private int uncounted;
-    /** So many others have had. The heir is told. */
+    /**
+     * The number of stanzas that their recipients' nodes or the log have received. This count is replicated to the
+     * standby.
+     */
     private int had;
-    /** So many the heir knows of. */
+    /** The count that the standby has acknowledged, and that the client may therefore be told. */
     private int safe;
 
     private boolean securing;
@@ -52,7 +60,7 @@ final class Taken {
         this.report = report;
     }
 
-    /** Counting begins with the next one. */
+    /** Starts the XEP-0198 count with the next stanza. */
     void begin() {
         uncounted = all;
     }
@@ -61,12 +69,12 @@ final class Taken {
         return uncounted;
     }
 
-    /** The number of the stanza of the client that is being taken; none is 0. */
+    /** Returns the sequence number of the stanza being handled. It is never 0, which stands for no number. */
     int number() {
         return all + 1 == 0 ? 1 : all + 1;
     }
 
-    /** What is being taken counts when this is there, or has failed. */
+    /** Defers counting the stanza being handled until {@code written} has succeeded or failed. */
     void until(CompletionStage<?> written) {
         underWay.add(number(), written, session);
     }
@@ -78,12 +86,12 @@ final class Taken {
         }
     }
 
-    /** How many this node knows of. */
+    /** Returns the number of stanzas that this node has handled, up to the first one with a pending commit. */
     int handled() {
         return underWay.settled(all) - uncounted;
     }
 
-    /** How many others know of when this node is no more. */
+    /** Returns the number of stanzas that would survive a failure of this node. */
     int had() {
         return had;
     }
@@ -93,7 +101,10 @@ final class Taken {
         return safe == all - uncounted;
     }
 
-    /** {@code answer} gets the count of now, or a later one, when it is safe. */
+    /**
+     * Passes the current count to {@code answer} once it is safe. If that takes long, {@code answer} is first called
+     * with partial counts.
+     */
     void whenSafe(IntConsumer answer) {
         if (requests.isEmpty()) {
             waitingSince = context.nanos();
@@ -112,7 +123,10 @@ final class Taken {
         }
     }
 
-    /** About once a second. A client that hears nothing takes its connection for dead: it hears what is safe so far. */
+    /**
+     * Sends the count that is safe so far if a request has waited too long, because a client that gets no answer
+     * considers its connection dead. Called about once a second.
+     */
     void answerLate() {
         Request last = requests.peekLast();
         if (last != null && context.nanos() - waitingSince > LATE.toNanos()) {
@@ -121,7 +135,10 @@ final class Taken {
         }
     }
 
-    /** Each round makes sure that others have had what was taken before it, and the heir what was told before it. */
+    /**
+     * Runs barrier rounds until all stanzas are safe. Each round confirms that the recipients' nodes have the stanzas
+     * handled before it, and that the standby has the count replicated before it.
+     */
     private void secure() {
         if (securing || safe == all - uncounted) {
             return;
@@ -142,7 +159,7 @@ final class Taken {
     }
 
     private void raise(int nowSafe, int nowHad) {
-        // As differences, because a count may have begun again.
+        // Counts wrap around, so they are compared by subtraction.
         if (nowSafe - safe > 0) {
             safe = nowSafe;
         }
@@ -152,7 +169,10 @@ final class Taken {
         }
     }
 
-    /** The client comes back, and is told all that this node has taken: what it sent again would be counted twice. */
+    /**
+     * Returns the count for a client that resumes on this node. It includes every stanza received, safe or not, because
+     * a resent stanza would be counted twice.
+     */
     int again() {
         requests.clear();
         if (underWay.settled(all) != all) {
@@ -163,7 +183,7 @@ final class Taken {
         return safe;
     }
 
-    /** Goes on where another node was. */
+    /** Restores the counts of a migrated session. */
     void restore(int before, int count, int lastCommitted) {
         committed = lastCommitted;
         uncounted = before;

@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * What was sent to a client and not acknowledged (XEP-0198 4), oldest first. Values only, and changed in one place, so that
- * another node can keep the same. Counts are unsigned numbers of 32 bits that begin again at zero.
+ * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. It holds only values and is
+ * changed only here, so that a replica can mirror it. Counts are unsigned 32-bit integers that wrap around.
  */
 final class Unacknowledged {
 
     /**
-     * A stanza that the client may have, or not.
+     * A stanza that the client may or may not have received.
      *
-     * @param copy whether others got it too
-     * @param at when it was sent first
-     * @param position how far this node knew the directory then
+     * @param copy whether other recipients also got it
+     * @param at when it was first sent
+     * @param position the directory's log index on this node at that time
      */
     record Sent(Stanza stanza, boolean copy, Instant at, long position) {
-        /** Not known to have been sent: the log says it to all, and the session's node was lost before it said so. */
+        /** Wraps a stanza from the log that the session's node did not report as sent before it failed. */
         static Sent fromLog(Stanza stanza) {
             return new Sent(stanza, true, Instant.EPOCH, 0);
         }
@@ -46,9 +46,9 @@ final class Unacknowledged {
         memory.retain(sent.stanza());
     }
 
-    /** The client has so many; false when that is more than it was sent, and nothing is changed. */
+    /** Removes the stanzas up to the client's count. Returns false and changes nothing if the count is out of range. */
     boolean acknowledge(int count) {
-        // As a difference, because the counts may have begun again between the two.
+        // Counts wrap around, so they are compared by subtraction.
         int fresh = count - acknowledged;
         if (fresh < 0 || fresh > queue.size()) {
             return false;
@@ -62,7 +62,7 @@ final class Unacknowledged {
         return true;
     }
 
-    /** How many were sent so far. */
+    /** Returns the number of stanzas sent so far. */
     int sent() {
         return acknowledged + queue.size();
     }
@@ -84,11 +84,13 @@ final class Unacknowledged {
     }
 
     /**
-     * Goes on where another one was, which had this much acknowledged.
+     * Restores the queue of a migrated session.
      *
-     * @param had what the client says that it has; null when it is not here. That may be more than was known: what a lost node had
-     *     sent when nobody but its clients heard it any more. It does not count for what the log says meanwhile.
-     * @param now when that is sent
+     * @param count the acknowledged count in the replica
+     * @param had the count that the client reports, or null if it is not connected. It may exceed what the replica
+     *     knows, if the failed node sent stanzas that it could no longer replicate. It never covers the stanzas that
+     *     only the standby read from the log.
+     * @param now the send time to record for those stanzas from the log
      */
     void restore(int count, List<Sent> sent, @Nullable Integer had, Instant now) {
         acknowledged = count;
@@ -100,7 +102,7 @@ final class Unacknowledged {
         sent.stream().filter(Sent::isFromLog).forEach(each -> add(new Sent(each.stanza, each.copy, now, 0)));
     }
 
-    /** Takes out all. */
+    /** Removes and returns all stanzas. */
     List<Sent> drain() {
         List<Sent> all = all();
         acknowledged = sent();

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stanzas of one peer that are on their way into the log: they count as taken when they are there, so that what a dying node has
- * not written is sent again. Confined to the loop of the session.
+ * The inbound stanzas of one peer whose changes are being committed to the log. They count as handled only after the
+ * commit, so that the peer resends whatever a failing node has not committed. Confined to the endpoint's event loop.
  */
 public final class UnderWay {
 
@@ -49,13 +49,13 @@ public final class UnderWay {
         }
     }
 
-    /** How many of the first {@code taken} stanzas are settled, with all before them. */
+    /** Returns how many of the first {@code taken} stanzas precede the oldest pending commit. */
     int settled(int taken) {
         Entry first = entries.peek();
         return first == null ? taken : first.number - 1;
     }
 
-    /** Runs {@code task} when all that is under way now is settled. */
+    /** Runs {@code task} when all commits that are pending now have succeeded or failed. */
     public void whenSettled(Runnable task) {
         Entry last = entries.peekLast();
         if (last == null) {

@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Stanzas for one stream that the heir may not know of yet. A client says only how many it has: had it one that the heir lacks, nobody
- * could tell which one after this node, and it would come again. Confined to the loop of the session.
+ * Holds back the outbound stanzas of one stream until the standby has acknowledged them. A client reports only how many
+ * stanzas it has received. If it had one that the replica lacks, that stanza could not be identified after a failover
+ * and would be delivered twice. Confined to the session's event loop.
  */
 final class Withheld implements Runnable {
     private final Deque<Stanza> stanzas = new ArrayDeque<>(1);
@@ -25,7 +26,7 @@ final class Withheld implements Runnable {
         return stanzas.size();
     }
 
-    /** The oldest one is known. */
+    /** Sends the oldest stanza, which the standby has now acknowledged. */
     @Override
     public void run() {
         Stanza oldest = stanzas.poll();
@@ -34,7 +35,7 @@ final class Withheld implements Runnable {
         }
     }
 
-    /** The stream is gone. */
+    /** Discards the stanzas because the stream has closed. */
     void forget() {
         stanzas.clear();
     }

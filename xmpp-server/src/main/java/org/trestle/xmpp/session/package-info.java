@@ -1,8 +1,8 @@
 /**
- * Who is connected here: client sessions, and what every endpoint of stanzas has in common (its event loop, back-pressure,
- * liveness). Decides which full Jid a stream gets, when a session ends and why, and what a client may send as; where a
- * stanza goes is decided by its {@link org.trestle.xmpp.session.Switchboard}. Imports jid, xml, stanza, stream and
- * cluster.api; never route or a feature.
+ * Client sessions, and what all stanza endpoints have in common: an event loop, backpressure and keepalives. This
+ * package decides which full JID a stream gets, when and why a session ends, and which {@code from} addresses a client
+ * may use. Routing is left to {@link org.trestle.xmpp.session.Switchboard}. It imports jid, xml, stanza, stream and
+ * cluster.api, and never route or a feature.
  */
 @NullMarked
 package org.trestle.xmpp.session;
