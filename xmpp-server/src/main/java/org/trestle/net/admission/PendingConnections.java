@@ -27,16 +27,30 @@ public final class PendingConnections {
     private final Counter shed;
     private final Object lock = new Object();
     private final Group node = new Group();
+    private volatile LongSupplier borrowed = () -> 0;
 
     PendingConnections(int limit, LongSupplier nanos, MeterRegistry registry) {
         this.limit = limit;
         this.nanos = nanos;
-        this.shed = Budget.observe(Resource.PENDING_CONNECTIONS, this::size, () -> limit, registry);
+        this.shed = Budget.observe(Resource.PENDING_CONNECTIONS, this::size, this::limit, registry);
     }
 
     /** Returns the view of one listener, which allows each address this many unauthenticated connections. */
     public Listener listener(int perAddress) {
         return new Listener(perAddress);
+    }
+
+    /**
+     * Adds the capacity that sessions do not use to the limit, so that a node can hold a burst of clients that it has room for.
+     *
+     * @param unusedSessions must be thread-safe and must not block
+     */
+    public void borrow(LongSupplier unusedSessions) {
+        borrowed = unusedSessions;
+    }
+
+    private long limit() {
+        return limit + Math.max(0, borrowed.getAsLong());
     }
 
     private long size() {
@@ -107,7 +121,7 @@ public final class PendingConnections {
                     crowded = same;
                 } else if (full) {
                     crowded = all;
-                } else if (node.size() >= limit) {
+                } else if (node.size() >= limit()) {
                     crowded = node;
                     shed.increment();
                 }

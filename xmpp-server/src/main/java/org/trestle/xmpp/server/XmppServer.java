@@ -74,6 +74,9 @@ public final class XmppServer {
         this.core = new ServerCore(parts, loops::next);
         this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.sessions());
         this.web = new WebStreams(loops, settings.client(), core.sessions());
+        Sessions sessions = core.sessions();
+        int capacity = settings.limits().capacity().sessions();
+        settings.client().gate().pending().borrow(() -> (long) capacity - sessions.size());
         streams.add("client", "shared", adopted.entrance());
         streams.add("client", "web", web.entrance());
         meters.add(

@@ -29,7 +29,7 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
 
     /** Derives the capacity from the memory of this JVM. One address never gets more than a quarter of it. */
     public static SessionCapacity ofThisNode(int anonymousPerAddress) {
-        long heap = NodeMemory.heapPercent(10) + Math.max(0, NodeMemory.heapPercent(100) - LARGE_HEAP_BYTES) / 4;
+        long heap = NodeMemory.heapPercent(22) + Math.max(0, NodeMemory.heapPercent(100) - LARGE_HEAP_BYTES) / 8;
         int sessions =
                 (int) Math.min(heap / HEAP_BYTES_PER_SESSION, NodeMemory.directPercent(25) / DIRECT_BYTES_PER_SESSION);
         return new SessionCapacity(sessions, Math.min(anonymousPerAddress, sessions / 4), 256);

@@ -214,4 +214,14 @@ final class HandshakeGateTest {
         assertNotNull(one.add("c", false, false, () -> {}));
         assertEquals(List.of("unbound"), closed);
     }
+
+    @Test
+    void connectionsWithoutASessionBorrowTheUnusedCapacityForSessions() {
+        PendingConnections pending = gate(1, 1, 1, 1).pending();
+        PendingConnections.Listener port = pending.listener(10);
+        pending.borrow(() -> 1);
+        port.add("a", false, false, () -> {}).progress();
+        port.add("b", false, false, () -> {}).progress();
+        assertNull(port.add("c", false, false, () -> {}));
+    }
 }
