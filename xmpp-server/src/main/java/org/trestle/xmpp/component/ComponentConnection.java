@@ -16,8 +16,8 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * One connection of a component, active or standing by; both may send. What it sends must be from its own domain; what has
- * no receiver is for the server.
+ * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
+ * component's own domain, and those without a {@code to} address are for the server.
  */
 final class ComponentConnection extends Endpoint implements WriteWatch {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
@@ -36,7 +36,10 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
     private boolean left;
     private boolean said;
 
-    /** {@code name} is that of the call bridge, {@code server} the local domain that it is below. */
+    /**
+     * @param name the name of the call bridge
+     * @param server the local domain of which {@code domain} is a subdomain
+     */
     ComponentConnection(
             String id, String name, DomainJid domain, DomainJid server, XmppStream stream, Components components) {
         super(id, Priority.RESERVED, stream, components.context());
@@ -57,7 +60,10 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         return domain;
     }
 
-    /** All connections of the component: what one was told another knows when it takes over. */
+    /**
+     * All connections of a component share one audience, so that the tracked presence survives a switch to another
+     * connection.
+     */
     @Override
     public String audience() {
         return COMPONENT_AUDIENCE + domain;
@@ -90,7 +96,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         }
     }
 
-    /** One that its stream has refused counts, too. */
+    /** A stanza that the stream has rejected also uses up a sequence number. */
     @Override
     public void answered(@Nullable Stanza reply) {
         sequence.next();
@@ -150,7 +156,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         finish();
     }
 
-    /** Once nothing more can be given to the socket, the rest goes elsewhere. */
+    /** Reroutes the unwritten stanzas once nothing more can be written to the socket. */
     private void finish() {
         if (!finished && (isClosed() || isParting()) && (disconnected || unwritten.isEmpty())) {
             finished = true;
@@ -159,7 +165,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         sayOver();
     }
 
-    /** All nodes know that it is not in the directory any more. Any thread. */
+    /** Called when every node has applied the removal of this connection from the directory. Thread-safe. */
     void left() {
         onLoop(() -> {
             left = true;
@@ -174,7 +180,10 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         }
     }
 
-    /** Ends its stream in order, once all nodes know that it goes; see {@link #part}. Any thread. */
+    /**
+     * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #part}.
+     * Thread-safe.
+     */
     void leave(StreamError error) {
         onLoop(() -> {
             part(error);

@@ -17,14 +17,15 @@ import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.stream.Referrals;
 
 /**
- * Moves the components of this node to others, one connection after the other: the next one is asked to go when the component of
- * the last one is on another node. A component with two connections here keeps one until then. Called by one thread at a time.
+ * Redirects the components of a draining node, one connection at a time. The next connection is redirected when the
+ * previous component has connected to another node. A component with two connections here keeps one of them until then.
+ * Calls must not overlap.
  */
 public final class ComponentMoves {
     private static final Logger LOG = LoggerFactory.getLogger(ComponentMoves.class);
-    /** One that knows no other node must not hold up the rest. */
+    /** How long to wait for a component to reconnect. One that knows no other node must not delay the rest. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
-    /** What other nodes had sent before they knew that the connection goes. */
+    /** The time allowed for stanzas that other nodes sent before they saw the connection leave the directory. */
     private static final Duration UNDER_WAY = Duration.ofMillis(100);
 
     private final Cluster cluster;
@@ -42,7 +43,7 @@ public final class ComponentMoves {
         this.referrals = referrals;
     }
 
-    /** The component that has been asked to go, until it is on another node; null when none is on its way. Any thread. */
+    /** Returns the redirected component that has not reached another node yet, or null. Thread-safe. */
     public @Nullable String moving() {
         return moving;
     }
@@ -80,7 +81,10 @@ public final class ComponentMoves {
         return cluster.directory().attachments(domain);
     }
 
-    /** Of the components in their order, the oldest connection: what is sent to them goes on to the newest one. */
+    /**
+     * Selects the oldest connection of the next component in alphabetical order, so that its newest connection keeps
+     * receiving stanzas.
+     */
     private @Nullable ComponentConnection next() {
         TreeMap<String, ComponentConnection> oldest = new TreeMap<>();
         for (Endpoint endpoint : endpoints.all()) {
@@ -100,7 +104,7 @@ public final class ComponentMoves {
         return null;
     }
 
-    /** First nobody sends to it any more, then its stream ends. */
+    /** Removes the connection from the directory so that no node routes to it, and then ends its stream. */
     private void leave(ComponentConnection connection) {
         String domain = connection.address().domain();
         LOG.info("component={} is asked to go to another node", domain);

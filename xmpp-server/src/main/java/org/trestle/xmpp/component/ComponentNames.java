@@ -9,10 +9,10 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.session.LocalDomains;
 
-/** Which domains are those of call bridges: {@code cb1} connects as {@code cb1.<a local domain>}. Any thread. */
+/** Maps domains to call bridges: {@code cb1} connects as {@code cb1.<a local domain>}. Thread-safe. */
 public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
 
-    /** The part before a local domain, or null when this is no domain directly below one. */
+    /** Returns the first label of a direct subdomain of a local domain, or null for any other domain. */
     @Nullable
     String name(String domain) {
         int dot = domain.indexOf('.');
@@ -25,7 +25,7 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
         return name != null && callBridges.find(name) != null;
     }
 
-    /** The domains that have a connection to some node, in order. */
+    /** Returns the component domains that are connected to any node, in a stable order. */
     public List<String> connected(Directory directory) {
         List<String> connected = new ArrayList<>();
         for (String domain : new TreeSet<>(domains.all())) {

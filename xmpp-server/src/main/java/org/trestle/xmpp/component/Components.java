@@ -27,11 +27,12 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * The components of this node. A call bridge {@code cb1} connects as {@code cb1.<a local domain>} with its own secret; each
- * of its connections, on this node and on others, has an entry in the directory, of which the newest is active.
+ * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
+ * {@code cb1.<a local domain>} with its own secret. Each of its connections, on any node, has a directory entry, and
+ * the newest one is active.
  */
 public final class Components implements ComponentHost, AutoCloseable {
-    /** Connections of one component in the whole cluster; the next is refused. */
+    /** The maximum number of connections of one component in the whole cluster. */
     public static final int MAX_CONNECTIONS = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
@@ -71,7 +72,7 @@ public final class Components implements ComponentHost, AutoCloseable {
         return context;
     }
 
-    /** Connections of components on this node. */
+    /** Returns the number of component connections on this node. */
     public int size() {
         return count.get();
     }
@@ -160,7 +161,7 @@ public final class Components implements ComponentHost, AutoCloseable {
                 StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again"));
     }
 
-    /** Called once by each connection, on its loop. */
+    /** Unregisters a closed connection. Called once per connection, on its event loop. */
     void ended(ComponentConnection connection) {
         endpoints.remove(connection);
         count.decrementAndGet();

@@ -13,9 +13,12 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The numbers of what a component sends over one connection. XEP-0114 cannot tell a component what a dying node has not read, so one that
- * cares names its sequence and says how far it is: the answer comes when all before is safe, and what it sends again over another
- * connection has the numbers that it had, by which receivers know it. Confined to the loop of the connection.
+ * Numbers the stanzas that a component sends over one connection.
+ *
+ * <p>XEP-0114 cannot tell a component which stanzas a failed node had not read. A component can therefore name its
+ * sequence and report its count in an IQ, which is answered once all earlier stanzas would survive a failure of this
+ * node. Stanzas that it resends over another connection keep their numbers, so recipients can filter duplicates.
+ * Confined to the connection's event loop.
  */
 final class Sequence {
     static final String NAMESPACE = "urn:trestle:sequence:0";
@@ -41,7 +44,7 @@ final class Sequence {
         return name;
     }
 
-    /** Of the stanza that is being sent. */
+    /** Returns the sequence number of the stanza being handled. */
     int number() {
         return count;
     }
@@ -50,7 +53,7 @@ final class Sequence {
         count++;
     }
 
-    /** The stanza that is being sent is not safe before this is complete. */
+    /** Defers the acknowledgement of the stanza being handled until {@code written} completes. */
     void until(CompletionStage<?> written) {
         underWay.add(count, written, connection);
     }
@@ -67,7 +70,8 @@ final class Sequence {
             return;
         }
         name = connection.audience() + '/' + itsName;
-        count = (int) Long.parseLong(itsCount); // numbers are compared as differences
+        count = (int) Long.parseLong(
+                itsCount); // Truncation is harmless, because sequence numbers are compared by subtraction.
         if (requests == MOST_REQUESTS) {
             refuse(
                     request,
@@ -76,8 +80,8 @@ final class Sequence {
             return;
         }
         requests++;
-        // The first round brings the stanzas to the loops of their receivers, the second one comes behind what these
-        // write.
+        // The first barrier brings the stanzas to their recipients' event loops. The second covers the replication
+        // records that those loops then write.
         underWay.whenSettled(() ->
                 copies.whenSafe(connection, () -> copies.whenSafe(connection, () -> answer(request))));
     }

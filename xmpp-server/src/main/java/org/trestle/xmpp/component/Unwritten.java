@@ -9,15 +9,15 @@ import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * What was given to the stream of a component and not yet to its socket, oldest first: when the connection is lost, this goes to the
- * next one. Confined to the loop of the stream.
+ * The stanzas that were passed to a component's stream but not yet written to its socket, oldest first. If the
+ * connection is lost, they are rerouted to the next one. Confined to the stream's event loop.
  */
 final class Unwritten {
 
     /**
-     * @param number how many stanzas the stream had with this one
-     * @param stanza null when nothing has to be written
-     * @param source null for what this server says itself
+     * @param number the stream's stanza count including this stanza
+     * @param stanza null for a skipped stanza
+     * @param source null for the server's own stanzas
      */
     private record Given(
             int number, @Nullable Stanza stanza, @Nullable Source source) {}
@@ -39,7 +39,7 @@ final class Unwritten {
         memory.retain(stanza);
     }
 
-    /** One that is not for the stream, and has its turn behind those that are. */
+    /** Confirms a dropped stanza to its source, in order after the stanzas that are still unwritten. */
     void skip(Source source) {
         if (all.isEmpty()) {
             source.written();
@@ -48,7 +48,7 @@ final class Unwritten {
         }
     }
 
-    /** The socket has so many, of which the sources are told. */
+    /** Confirms the stanzas up to this count, which have reached the socket, to their sources. */
     void written(int stanzas) {
         for (Given first = all.peek(); first != null && first.number - stanzas <= 0; first = all.peek()) {
             all.remove();
@@ -65,7 +65,7 @@ final class Unwritten {
         }
     }
 
-    /** Takes out what others have sent. */
+    /** Empties the queue, and passes on every stanza except the server's own. */
     void drain(BiConsumer<Stanza, Source> to) {
         for (Given first = all.poll(); first != null; first = all.poll()) {
             release(first);

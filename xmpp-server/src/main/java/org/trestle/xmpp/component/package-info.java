@@ -1,7 +1,7 @@
 /**
- * Components (XEP-0114): decides who may connect as which call bridge and as whom it may send. Which of several connections
- * gets what is sent to it is decided by the directory and route. Imports session, route and below, cluster.api and
- * auth.callbridge.
+ * Components (XEP-0114). This package decides which peer may connect as which call bridge, and which {@code from}
+ * addresses it may use. The directory and the route package decide which of its connections receives a stanza. It
+ * imports session, route and the packages below them, cluster.api and auth.callbridge.
  */
 @NullMarked
 package org.trestle.xmpp.component;

@@ -27,12 +27,15 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
-/** What this node knows of sessions of others, and says of them, and of its own, to the node to which they move. Any thread. */
+/**
+ * Holds the replicas of other nodes' sessions. When a session moves, it hands the state to the session's new node, from
+ * the replica or from the local session. Thread-safe.
+ */
 final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     static final int OVER = 0;
     static final int WHOLE = 1;
 
-    /** How long an answer is kept for who asks late. */
+    /** How long the state of a moved session is kept for a late request. */
     static final Duration ASKED = Duration.ofSeconds(30);
 
     private static final String AT = " at ";
@@ -48,7 +51,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     private final ManagementLimits limits;
     private final ReplicaTable copies;
     private final ReplicaRecovery recovery;
-    /** The node that told of each. */
+    /** For each session, the node that sent its replica. */
     private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
 
     private final HandoverCache handovers;
@@ -59,7 +62,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     private volatile boolean over;
     private volatile boolean hasServed;
 
-    /** {@code limits}: of what waits for a client. */
+    /** @param limits bound the stanzas that one replica may queue */
     CopyKeeper(
             Cluster cluster,
             Endpoints endpoints,
@@ -84,7 +87,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         return copies.containsKey(session);
     }
 
-    /** A frame of words. */
+    /** Applies a frame of replication records. */
     void hear(NodeId from, ByteBuf frame) {
         while (frame.isReadable()) {
             String session = StanzaBytes.text(frame);
@@ -108,7 +111,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         }
     }
 
-    /** On the thread that applies the log. */
+    /** Called on the thread that applies the log. */
     @Override
     @SuppressWarnings("ReferenceEquality") // Only the same object shares its memory.
     public void tell(String session, Stanza stanza, long entry, int place) {
@@ -163,22 +166,33 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         return binding != null && binding.session().equals(session) ? binding : null;
     }
 
-    /** Until then the log has brought old entries only, of sessions whose copies went with the process before. */
+    /**
+     * Called when this node starts serving. Moves before that are replayed log entries, whose replicas were lost with
+     * the previous process.
+     */
     void serves() {
         hasServed = true;
     }
 
-    /** What both nodes call the move of a session that the log brings now; earlier releases know it by the session alone. */
+    /**
+     * Returns the ID by which both nodes refer to the move that the log is applying now. Earlier releases identify a
+     * move by the session alone.
+     */
     String move(String session) {
         return cluster.level() >= Cluster.LASTING_HEIRS ? session + AT + directory.position() : session;
     }
 
-    /** What is known of a session that moves away from here; only once where the next move would have the same name. */
+    /**
+     * Returns the encoded state of a session that moves away from here. If the move ID is not unique, the state can be
+     * fetched only once.
+     */
     CompletionStage<byte[]> given(String move) {
         return handovers.fetch(move, move.contains(AT));
     }
 
-    /** It may be asked for before this node has heard that the session moves, or after. */
+    /**
+     * Returns the future for the state of a move. The request may arrive before or after this node applies the move.
+     */
     private CompletableFuture<byte[]> answer(String move) {
         return handovers.state(move);
     }
@@ -193,10 +207,10 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
     }
 
     private static IllegalStateException notKnown() {
-        return new IllegalStateException("not known here");
+        return new IllegalStateException("this node has neither the session nor a replica of it");
     }
 
-    /** The first that was said of a session can be on its way still. */
+    /** Records the session's previous node, because its first snapshot may still be in flight. */
     @Override
     public void waits(Binding before, Binding after) {
         if (after.node().equals(cluster.self())) {
@@ -221,7 +235,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
             SessionCopy known = copies.get(session);
             if (known != null) {
                 synchronized (known) {
-                    known.stopTelling(); // whoever has the session now reads the log himself
+                    known.stopTelling(); // The session's new node reads the log itself.
                 }
             }
             cluster.bus().whenSilent(source, () -> {
@@ -255,7 +269,7 @@ final class CopyKeeper implements Directory.Listener, Endpoints.Absent {
         }
     }
 
-    /** Forgets those whose end was not seen. */
+    /** Starts the periodic removal of replicas whose sessions ended unnoticed. */
     void begin() {
         timers.after(ROUND, () -> {
             if (!over) {

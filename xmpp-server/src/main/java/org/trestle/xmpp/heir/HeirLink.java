@@ -33,7 +33,10 @@ import org.trestle.xmpp.session.SessionCopy;
 import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.Switchboard;
 
-/** Keeps this node's heir informed, and gets what others know. */
+/**
+ * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state
+ * of sessions that migrate here.
+ */
 public final class HeirLink implements Copies, AutoCloseable {
     private static final String COPY = "session-copy";
     private static final String HAS = "session-has";
@@ -44,7 +47,7 @@ public final class HeirLink implements Copies, AutoCloseable {
 
     private static final Duration AGAIN = Duration.ofSeconds(1);
 
-    /** Members that have nothing else to say ask each other more often than that. */
+    /** The standby counts as silent after this time. Idle members exchange heartbeats more often than that. */
     private static final Duration SILENT = Duration.ofMillis(550);
 
     private final Cluster cluster;
@@ -60,7 +63,7 @@ public final class HeirLink implements Copies, AutoCloseable {
     private volatile boolean retired;
     private volatile boolean failover;
 
-    /** {@code limits}: of what waits for a client. */
+    /** @param limits bound the stanzas that one replica may queue */
     public HeirLink(
             Cluster cluster,
             Endpoints endpoints,
@@ -84,9 +87,10 @@ public final class HeirLink implements Copies, AutoCloseable {
         cluster.questions().answer(COPY, move -> keeper.given(text(move)));
         cluster.questions().answer(HAS, session -> {
             if (!cluster.mayAct()) {
-                // What others have sent to this session has not arrived: they get it back when the cluster says that it
-                // waits.
-                return CompletableFuture.failedFuture(new IllegalStateException("this node hands nothing over now"));
+                // Stanzas sent to this session may not have arrived. Their senders get them back only when the cluster
+                // declares this node lost, so the session must not move before that.
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
             boolean has = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
             return CompletableFuture.completedFuture(new byte[] {(byte) (has ? 1 : 0)});
@@ -97,7 +101,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** Whether another node says this of its sessions. */
+    /** Returns whether a frame from another node contains replication records. */
     public static boolean isFrame(ByteBuf frame) {
         return frame.isReadable() && frame.getByte(frame.readerIndex()) == LoopWords.FRAME;
     }
@@ -106,7 +110,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         keeper.hear(from, frame.skipBytes(1));
     }
 
-    // The heir.
+    // Standby assignment and full replication.
 
     private void follow(@Nullable Heir next) {
         heir = next;
@@ -118,7 +122,10 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
-    /** The sessions of a node that was fenced go on elsewhere, with what the heir had heard until then. */
+    /**
+     * Replicates all sessions when the node starts serving, and suspends them when it is fenced. Suspended sessions
+     * continue from the state that the standby had received.
+     */
     private void serving(boolean now) {
         if (now) {
             keeper.serves();
@@ -156,7 +163,10 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
-    /** A node that does not serve tells nothing: its sessions are for the heir that it had. */
+    /**
+     * Sends snapshots of all sessions to the standby. A node that is not serving sends nothing, because its sessions
+     * belong to its previous standby.
+     */
     private void tellAll(Heir to) {
         if (!cluster.serving()) {
             return;
@@ -204,7 +214,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         });
     }
 
-    /** Too much was under way to the heir: it is told everything again. */
+    /** Schedules a full replication after the bus has refused a frame, because the replicas are now incomplete. */
     private void refused() {
         if (telling.compareAndSet(false, true)) {
             timers.after(AGAIN, () -> {
@@ -217,7 +227,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         }
     }
 
-    /** Runs {@code then} when {@code work} has said on each loop that it is done. */
+    /** Runs {@code work} on every event loop, and then {@code then} once each has called its completion callback. */
     private void onAllLoops(BiConsumer<LoopWords, Runnable> work, Runnable then) {
         Collection<EventLoop> loops = endpoints.loops();
         AtomicInteger left = new AtomicInteger(loops.size() + 1);
@@ -237,7 +247,7 @@ public final class HeirLink implements Copies, AutoCloseable {
         return known != null ? known : byLoop.computeIfAbsent(loop, this::fresh);
     }
 
-    /** Whether something has come from the heir lately, over any link. */
+    /** Returns whether anything was recently received from the standby, over any link. */
     private boolean isHeard() {
         Heir known = heir;
         for (ClusterStatus.Peer peer : cluster.status().peers()) {

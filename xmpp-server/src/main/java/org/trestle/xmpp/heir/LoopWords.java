@@ -14,13 +14,13 @@ import org.trestle.xmpp.session.Copies;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * What one event loop has to tell the heir: one frame for each of its turns, which it confirms before clients get what it is about.
- * Confined to that loop.
+ * Collects the replication records of one event loop into one frame per loop iteration. The standby acknowledges a
+ * frame before clients receive the stanzas in it. Confined to that event loop.
  */
 final class LoopWords {
-    /** What frames of copies begin with. */
+    /** The first byte of a replication frame. */
     static final byte FRAME = 0x20;
-    /** More goes out at once. */
+    /** A batch above this size is sent without waiting for the end of the iteration. */
     private static final int MUCH = 32 << 10;
 
     private static final int LEAST = 1 << 10;
@@ -36,10 +36,10 @@ final class LoopWords {
     private boolean awaited;
     private long sentBytes;
 
-    /** The next turn brings about as much as the last: a buffer that grows is copied each time. */
+    /** The initial capacity of the next batch, estimated from the previous one, because growing a buffer copies it. */
     private int expected = LEAST;
 
-    /** {@code refused}: the heir has not been told something, and does not know everything any more. */
+    /** @param refused called when a frame could not be sent, which leaves the standby's replicas incomplete */
     LoopWords(EventLoop loop, NodeBus bus, Unconfirmed unconfirmed, Supplier<@Nullable Heir> heir, Runnable refused) {
         this.loop = loop;
         this.bus = bus;
@@ -57,7 +57,7 @@ final class LoopWords {
         return sentBytes + (batch == null ? 0 : batch.readableBytes());
     }
 
-    /** Where the next word about the session goes. */
+    /** Starts a record for the session and returns the buffer to write it to. */
     ByteBuf about(ClientSession session) {
         if (batch != null && batch.readableBytes() > MUCH) {
             send();
@@ -77,7 +77,7 @@ final class LoopWords {
         return out;
     }
 
-    /** The session is asked for its counts at the end of the turn. */
+    /** Schedules the session to write its pending records at the end of the iteration. */
     void touched(ClientSession session) {
         touched.add(session);
         plan();
@@ -102,13 +102,16 @@ final class LoopWords {
         }
     }
 
-    /** Runs {@code task} when all others have had what this loop has sent until now. */
+    /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
     void whenHad(Runnable task) {
         flush();
         bus.onHad(task);
     }
 
-    /** The same for the heir alone; never when that is lost first. */
+    /**
+     * Runs {@code task} when the standby has acknowledged what this event loop has sent so far. It never runs if the
+     * standby is lost first.
+     */
     void whenHeard(Runnable task) {
         flush();
         Heir to = heir.get();
@@ -122,7 +125,7 @@ final class LoopWords {
     }
 
     private void flush() {
-        planned = true; // what is written now goes out with the rest
+        planned = true; // Records written during the flush join this batch and do not schedule another flush.
         List<ClientSession> now = touched;
         if (!now.isEmpty()) {
             touched = new ArrayList<>();
@@ -156,7 +159,10 @@ final class LoopWords {
         }
     }
 
-    /** The heir is gone, or is told everything anew: nothing waits for what it was told. */
+    /**
+     * Discards the current batch and releases all waiting tasks, because the standby is gone or is about to get full
+     * snapshots.
+     */
     void forget() {
         ByteBuf old = batch;
         batch = null;

@@ -59,7 +59,7 @@ final class ReplicaTable {
     private final BiConsumer<String, SessionCopy> evicted;
     private final Object evicting = new Object();
 
-    /** {@code evicted} is told of each replica that was removed for lack of memory. */
+    /** @param evicted called for each replica that was removed for lack of memory */
     ReplicaTable(Budget budget, PeerPriorities priorities, BiConsumer<String, SessionCopy> evicted) {
         this.budget = budget;
         this.priorities = priorities;

@@ -7,13 +7,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Waits until what this node has taken over is known to others, for all who ask at the same time in one round. Any thread. */
+/**
+ * Waits until other nodes have acknowledged everything that this node has sent. Concurrent callers share one round.
+ * Thread-safe.
+ */
 final class Safety {
     private final Consumer<Runnable> round;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** {@code round}: runs its argument when everything that was taken until now is known. */
+    /** @param round starts a round, and runs its argument when everything sent before it has been acknowledged */
     Safety(Consumer<Runnable> round) {
         this.round = round;
     }

@@ -10,13 +10,17 @@ import java.util.function.Supplier;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Tasks of one event loop that wait until the heir has heard what was said before them. When the heir is silent, one of the two is about
- * to be lost, and a majority tells which: a node that still gets an entry into the log goes on without it. Confined to that loop.
+ * The tasks of one event loop that wait for the standby to acknowledge earlier replication records. If the standby is
+ * silent, one of the two nodes is about to be declared lost, and the quorum decides which: a node that can still commit
+ * a log entry continues without the standby. Confined to that event loop.
  */
 final class Unconfirmed {
     private static final Duration LOOK = Duration.ofMillis(200);
 
-    /** Looks without a confirmation from an heir that is heard: longer than it takes to replace a link that is stuck. */
+    /**
+     * How many checks may pass without an acknowledgement while the standby is otherwise responsive. This is longer
+     * than the replacement of a stuck link takes.
+     */
     private static final int PATIENCE = 25;
 
     private final Executor loop;
@@ -28,7 +32,10 @@ final class Unconfirmed {
     private int looks;
     private boolean watching;
 
-    /** {@code isHeard}: whether the heir is; {@code majority}: asks one, and completes with its answer. */
+    /**
+     * @param isHeard whether the standby is responsive
+     * @param majority completes normally if this node still has a quorum
+     */
     Unconfirmed(Executor loop, Timers timers, BooleanSupplier isHeard, Supplier<CompletionStage<?>> majority) {
         this.loop = loop;
         this.timers = timers;
@@ -43,12 +50,12 @@ final class Unconfirmed {
         }
     }
 
-    /** How many were added so far. */
+    /** Returns the number of tasks added so far. */
     long count() {
         return done + tasks.size();
     }
 
-    /** Runs those of the first {@code count} that still wait. */
+    /** Runs those of the first {@code count} tasks that are still waiting. */
     void confirm(long count) {
         looks = 0;
         run(count);

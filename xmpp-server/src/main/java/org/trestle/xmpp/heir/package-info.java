@@ -1,6 +1,6 @@
 /**
- * Sessions that outlive their node: each node tells another one, its heir, what its resumable sessions are, so that they can go on
- * anywhere. Imports session and below.
+ * Session replication. Each node replicates its resumable sessions to a standby node, so that clients can resume them
+ * on any node after a failure. This package imports session and the packages below it.
  */
 @NullMarked
 package org.trestle.xmpp.heir;

@@ -10,8 +10,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Messages and presence to an account (RFC 6121 8.5.2). An account without an available resource, and one that does not
- * exist (8.5.1), answer alike, so that nobody can find out which names exist, unless a feature takes what nobody receives.
+ * Routes messages and presence addressed to a bare JID (RFC 6121 8.5.2). Unless a feature accepts the stanza, an
+ * account without an available resource gets the same response as a nonexistent one (8.5.1), which prevents account
+ * enumeration.
  */
 final class AccountRules {
     private final Directory directory;
@@ -46,7 +47,11 @@ final class AccountRules {
         };
     }
 
-    /** RFC 6121 8.5.2.1.1 and 8.5.2.2.1; {@code without} is a session that has turned out to be gone. */
+    /**
+     * Routes a message as in RFC 6121 8.5.2.1.1 and 8.5.2.2.1.
+     *
+     * @param without a session to skip because it was found to have ended
+     */
     void message(BareJid account, Message message, Transit transit, @Nullable String without) {
         switch (message.type()) {
             case NORMAL, CHAT -> mostAvailable(account, message, transit, without);
@@ -60,7 +65,7 @@ final class AccountRules {
         }
     }
 
-    /** The resources of the highest priority, which must not be negative: one copy for each of them. */
+    /** Delivers the message to each resource with the highest non-negative priority. */
     private void mostAvailable(BareJid account, Message message, Transit transit, @Nullable String without) {
         List<Binding> bindings = directory.bindings(account.toString());
         int highest = -1;
@@ -95,7 +100,10 @@ final class AccountRules {
         copies.received(account, message, transit, binding -> Availability.priority(binding) == taken);
     }
 
-    /** RFC 6121 8.5.2.2.1. Resources of negative priority may want a copy of what is taken for later. */
+    /**
+     * Stores or bounces a message that no resource can receive (RFC 6121 8.5.2.2.1). Resources with negative priority
+     * may still get a carbon copy of a stored message.
+     */
     private void nobody(BareJid account, Message unmarked, Transit transit) {
         Message message = hooks.markedForStorage(unmarked, account, transit);
         if (services.unreceived(message, account, transit.source())) {
@@ -116,7 +124,7 @@ final class AccountRules {
         }
     }
 
-    /** A copy for each available resource of at least that priority; false when there is none. */
+    /** Delivers to each available resource with at least this priority. Returns false if there is none. */
     private boolean all(BareJid account, Transit transit, int lowest) {
         boolean sent = false;
         for (Binding binding : directory.bindings(account.toString())) {

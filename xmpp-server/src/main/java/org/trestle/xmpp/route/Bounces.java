@@ -8,7 +8,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Answers stanzas that could not be delivered, when an answer is due (RFC 6120 8.3.1, RFC 6121 8). */
+/** Returns undeliverable stanzas to their senders as errors, where an error is allowed (RFC 6120 8.3.1, RFC 6121 8). */
 final class Bounces {
     static final StanzaError SERVICE_UNAVAILABLE = StanzaError.of(Condition.SERVICE_UNAVAILABLE);
     static final StanzaError NODE_UNREACHABLE = StanzaError.of(
@@ -35,7 +35,7 @@ final class Bounces {
         this.meters = meters;
     }
 
-    /** Answers with {@code error}, or drops and counts what must not be answered. */
+    /** Answers with {@code error}, or drops and counts a stanza that must not be answered. */
     void bounce(Stanza stanza, StanzaError error) {
         Stanza reply = isDue(stanza) ? error.error(stanza) : null;
         if (reply == null || reply.to() == null) {
@@ -51,8 +51,8 @@ final class Bounces {
     }
 
     /**
-     * Only presence that wants something is answered, and that is also the end of a subscription (RFC 6121 3): nobody waits
-     * for the failure of a goodbye.
+     * Among presence stanzas, only available presence and the subscription types (RFC 6121 3) are bounced. No sender
+     * waits for an error to unavailable presence.
      */
     private static boolean isDue(Stanza stanza) {
         return !(stanza instanceof Presence presence)

@@ -15,10 +15,13 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Frames to other nodes: all that one stream sends comes from its event loop, and so keeps its order. */
+/**
+ * Sends routing frames to other nodes. All frames of one stream are sent from its event loop, which preserves their
+ * order.
+ */
 final class BusLink {
 
-    /** The holder of a source that feeds a congested link. */
+    /** The holder that pauses a source whose stanzas go over a congested link. */
     private record Congestion(NodeId node) {}
 
     /** An anonymous sender's IQ of up to this size is admitted like an account's, which keeps the signaling of calls going. */
@@ -35,8 +38,9 @@ final class BusLink {
     }
 
     /**
-     * Sends a stanza to a node; false when the node cannot be reached. What is for a session waits for a link that is away for
-     * a moment; a component may have another connection, which gets it at once.
+     * Sends a stanza to a node, and returns false if the node is unreachable. A stanza for a session is buffered while
+     * the link is briefly down. A stanza for a component is not, because another connection of the component may be
+     * able to take it immediately.
      */
     boolean send(NodeId node, Recipient recipient, @Nullable String endpoint, Transit transit) {
         if (!admits(node, transit)) {
@@ -84,35 +88,41 @@ final class BusLink {
         return true;
     }
 
-    /** The event loop that brings out what this thread sends. */
+    /** Returns the event loop that writes the frames sent by the calling thread. */
     EventExecutor loop() {
         return bus.loop();
     }
 
-    /** Sends a stanza to a connection of a component, as that {@link ComponentWays way} knows it; it waits for a link that is away. */
+    /**
+     * Sends a stanza that {@link ComponentWays} tracks to a component connection. It is buffered while the link is
+     * down.
+     */
     boolean send(Attachment to, Transit transit, long way, int number) {
         Frame.Carried carried = carried(Recipient.ONLY, to.connection(), transit);
         ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(way, number, carried));
         return sent(to.node(), transit, bus.sendOrKeep(to.node(), frame));
     }
 
-    /** Brought out at once. */
+    /** Sends delivery receipts and flushes the link. */
     void written(NodeId node, Frame.Written written) {
         bus.sendOrKeep(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, written));
         bus.flush(node);
     }
 
-    /** It waits for a link that is away. */
+    /** Sends a control frame, which is buffered while the link is down. */
     void say(NodeId node, ByteBuf frame) {
         bus.sendOrKeep(node, frame);
     }
 
-    /** It comes back to {@link Returns} when this node serves. */
+    /** Stores a stanza in the bus, which passes it to {@link Returns} when this node is serving. */
     boolean keep(Frame.Carried carried) {
         return bus.keep(FrameCodec.encode(ByteBufAllocator.DEFAULT, carried));
     }
 
-    /** A lost one is made up for: who stopped goes on after a while (see {@code Endpoint}), who did not is stopped again. */
+    /**
+     * Sends a flow control frame. Losing one is harmless: a paused sender resumes after a timeout (see
+     * {@code Endpoint}), and a sender that was not paused is asked again.
+     */
     void flow(NodeId node, Frame.Flow flow) {
         bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));
     }

@@ -20,8 +20,9 @@ import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * All that goes to components, and what nodes tell each other of it. XEP-0114 has no acknowledgements: a stanza counts as delivered when it
- * was given to the component's socket, and until then whoever has sent it can send it to the next connection. Any thread.
+ * Routes stanzas to components, and exchanges the related control frames with other nodes. XEP-0114 has no
+ * acknowledgements, so a stanza counts as delivered once it is written to the component's socket. Until then, the
+ * sender's node can resend it to the next connection. Thread-safe.
  */
 final class ComponentRoutes implements Directory.Listener {
     private final Cluster cluster;
@@ -31,10 +32,10 @@ final class ComponentRoutes implements Directory.Listener {
     private final ComponentWays ways;
     private final ComponentRules rules;
     private final List<Subscription> subscriptions;
-    /** Whether all nodes tell what they have given to components. */
+    /** Whether all nodes send delivery receipts for components. */
     private volatile boolean tracks;
 
-    /** {@code unknown}: takes what may have been delivered or not, and nobody can say. */
+    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
     ComponentRoutes(
             RouterParts parts,
             BusLink link,
@@ -67,7 +68,10 @@ final class ComponentRoutes implements Directory.Listener {
         take(Router.receiver(transit.stanza()).domain(), transit, without);
     }
 
-    /** See {@link ComponentRules#take}. All that comes from one sender has one order: that of its event loop. */
+    /**
+     * See {@link ComponentRules#take}. This switches to the sender's event loop, which keeps the stanzas of one sender
+     * in order.
+     */
     void take(String domain, Transit transit, @Nullable String without) {
         if (transit.source() instanceof Endpoint source) {
             if (source.loop().inEventLoop()) {
@@ -84,24 +88,24 @@ final class ComponentRoutes implements Directory.Listener {
             try {
                 loop.execute(() -> rules.take(domain, transit, without));
             } catch (RejectedExecutionException stopped) {
-                return; // and with it whoever could have been told
+                return; // The event loop has shut down, so there is no sender left to notify.
             }
         }
     }
 
-    /** Before its node takes part as one that does not know what this one says. */
+    /** Rechecks the feature level before routing to the new connection, because its node may not send receipts. */
     @Override
     public void attached(Attachment attachment) {
         seeLevel();
     }
 
-    /** In its last moment it has said what it had given to its components. */
+    /** Waits for the lost node's last frames before resending, because they may contain receipts. */
     @Override
     public void nodeLost(NodeId node) {
         cluster.bus().whenSilent(node, () -> ways.lost(node));
     }
 
-    /** Takes what another node says of components; false when it is about something else. */
+    /** Handles a control frame about components. Returns false for any other frame. */
     boolean hear(Frame frame) {
         if (frame instanceof Frame.Written written) {
             ways.written(written);
@@ -144,7 +148,7 @@ final class ComponentRoutes implements Directory.Listener {
 
     /** See {@link org.trestle.xmpp.session.Switchboard#over}. */
     void over(String connection) {
-        receipts.tellNow(); // nothing is told of it later
+        receipts.tellNow(); // No receipt for this connection may follow the next frame.
         toOthers(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Over(connection)));
     }
 

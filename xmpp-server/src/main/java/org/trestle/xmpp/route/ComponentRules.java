@@ -7,7 +7,10 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 
-/** Which connection of a component gets a stanza (XEP-0114): the newest that can be reached. Any event loop. */
+/**
+ * Selects the connection of a component (XEP-0114) that gets a stanza: the newest reachable one. Called on any event
+ * loop.
+ */
 final class ComponentRules {
     private final Directory directory;
     private final Delivery delivery;
@@ -17,7 +20,7 @@ final class ComponentRules {
     private final ComponentWays ways;
     private final BooleanSupplier tracks;
 
-    /** {@code tracks}: whether other nodes say what they have given to components. */
+    /** @param tracks whether other nodes send delivery receipts for components */
     ComponentRules(
             Directory directory,
             Delivery delivery,
@@ -36,9 +39,9 @@ final class ComponentRules {
     }
 
     /**
-     * On the event loop of the sender.
+     * Routes a stanza to a component. Runs on the sender's event loop.
      *
-     * @param without a connection that has turned out to be gone although the directory may still name it
+     * @param without a connection that was found to be closed, although the directory may still list it
      */
     void take(String domain, Transit transit, @Nullable String without) {
         if (moving.isBehind(domain, transit)) {
@@ -71,7 +74,10 @@ final class ComponentRules {
         return outcome != ComponentWays.Outcome.UNREACHABLE;
     }
 
-    /** One that is asked to go takes what comes until its stream ends; then it is waited for. */
+    /**
+     * Handles a stanza for a component without a directory entry. A connection that is being drained gets stanzas until
+     * its stream ends; after that they are buffered until the component reconnects.
+     */
     private void nowhere(String domain, Transit transit) {
         Endpoint leaving = moving.isMoving(domain) ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain) : null;
         boolean isTaken = leaving != null && delivery.hand(leaving, Recipient.ONLY, transit);
@@ -80,7 +86,7 @@ final class ComponentRules {
         }
     }
 
-    /** An older connection takes the place of one that is gone. */
+    /** Falls back to an older connection when a newer one is gone. */
     private void standby(String domain, Transit transit, String gone) {
         long below = Long.MAX_VALUE;
         for (Attachment attachment : directory.attachments(domain)) {

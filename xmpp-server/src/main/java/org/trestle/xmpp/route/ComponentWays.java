@@ -20,37 +20,41 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.xmpp.session.SessionMemory;
 
 /**
- * What this node has sent to components on others, until those say that it was given to the component's socket. When the connection
- * is lost before, the rest goes to the next one, in order, and what is sent meanwhile waits behind it.
+ * Keeps the stanzas sent to component connections on other nodes until those nodes confirm the write to the component's
+ * socket. If a connection is lost first, its unconfirmed stanzas are resent in order to the next connection, and newer
+ * stanzas wait behind them.
  */
 final class ComponentWays {
-    /** After so many seconds without a word nobody will ever say what has become of it. */
+    /** After this many seconds without a receipt, the outcome of a stanza is considered unknown. */
     private static final int PATIENCE = 10;
 
     /** The limit of the unconfirmed stanzas of one event loop for one connection. */
     private static final long MAX_OPEN_BYTES = 32 << 20;
 
-    /** Says where a stanza goes now, if not to this connection. */
+    /** Routes a stanza again, avoiding the connection {@code without}. */
     interface Then {
         void take(String domain, Transit transit, @Nullable String without);
     }
 
-    /** What one event loop has sent to one connection; confined to that loop, but for what other nodes say of it. */
+    /**
+     * The stanzas that one event loop has sent to one connection. Confined to that loop, except for the fields that
+     * receipts and the timer update.
+     */
     private static final class Way {
         final long id;
         final EventExecutor loop;
         final Attachment to;
         final Budget budget;
-        /** Those that are not known to be written, oldest first. */
+        /** The stanzas without a receipt, oldest first. */
         final Deque<Transit> open = new ArrayDeque<>();
 
         long openBytes;
 
-        /** How many were, as far as they are taken out. */
+        /** The number of confirmed stanzas that were removed from the queue. */
         int settled;
 
         volatile int written;
-        /** Whether others wait for the end of this. */
+        /** Whether newer stanzas are blocked until this queue is empty. */
         volatile boolean awaited;
 
         int seconds;
@@ -82,13 +86,13 @@ final class ComponentWays {
     private final Then then;
     private final Consumer<Transit> unknown;
     private final Map<Long, Way> ways = new ConcurrentHashMap<>();
-    /** A former process of this node had another one. */
+    /** A random value that distinguishes this process's queue IDs from those of earlier processes on this node. */
     private final int run = ThreadLocalRandom.current().nextInt();
 
     private final AtomicInteger last = new AtomicInteger();
     private volatile boolean fenced;
 
-    /** The way that is in use, by the component's domain; each event loop has its own. */
+    /** The current queue for each component domain, per event loop. */
     private final FastThreadLocal<Map<String, Way>> present = new FastThreadLocal<>() {
         @Override
         protected Map<String, Way> initialValue() {
@@ -96,7 +100,7 @@ final class ComponentWays {
         }
     };
 
-    /** {@code unknown}: takes what may have been written or not, and nobody can say. */
+    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
     ComponentWays(
             Directory directory,
             BusLink link,
@@ -112,23 +116,26 @@ final class ComponentWays {
         this.unknown = unknown;
     }
 
-    /** Whether this process has sent it, and cares for it. */
+    /** Returns whether this process created the queue, and is therefore responsible for its stanzas. */
     boolean isOwn(long way) {
         return (int) (way >> Integer.SIZE) == run;
     }
 
-    /** Whether older stanzas of this loop may still have to go to this connection, having been sent to another one: new ones wait. */
+    /**
+     * Returns whether this event loop has unconfirmed stanzas for a connection other than the active one. They may have
+     * to be resent, so newer stanzas must wait.
+     */
     boolean isOpen(String domain, @Nullable Attachment active) {
         Way way = present.get().get(domain);
         return way != null && (active == null || !active.connection().equals(way.to.connection())) && !way.isSettled();
     }
 
-    /** Others wait until {@link #isOpen} is false. */
+    /** Releases the blocked stanzas as soon as {@link #isOpen} is false. */
     void await(String domain) {
         Way way = present.get().get(domain);
         if (way != null) {
             way.awaited = true;
-            seeWhetherSettled(way); // the word may have come before anybody waited for it
+            seeWhetherSettled(way); // The receipt may already have arrived.
         }
     }
 
@@ -164,7 +171,7 @@ final class ComponentWays {
         return Outcome.SENT;
     }
 
-    /** Another node has written so much. Any thread. */
+    /** Applies the receipts from another node. Thread-safe. */
     void written(Frame.Written words) {
         words.ways().forEach((id, number) -> {
             Way way = ways.get(id);
@@ -183,24 +190,27 @@ final class ComponentWays {
         }
     }
 
-    /** What has waited for the end of this is decided anew. */
+    /** Routes the stanzas that were blocked behind this queue. */
     private void goOn(Way way) {
         way.awaited = false;
         present.get().remove(way.to.domain(), way);
         moving.drain(way.to.domain()).forEach(each -> then.take(way.to.domain(), each, null));
     }
 
-    /** Nothing more is written to this connection, and all that was is known here. Any thread. */
+    /** Resends the unconfirmed stanzas of a closed connection, whose receipts have all arrived. Thread-safe. */
     void over(String connection) {
         over(way -> way.to.connection().equals(connection));
     }
 
-    /** Nothing more comes from this node, which was lost with its connections. Any thread. */
+    /**
+     * Resends the unconfirmed stanzas for the connections of a lost node, from which no more receipts will arrive.
+     * Thread-safe.
+     */
     void lost(NodeId node) {
         over(way -> {
             boolean isLost = way.to.node().equals(node) && !isAttached(way);
             if (isLost && directory.active(way.to.domain()) == null) {
-                moving.away(way.to.domain()); // what comes back must not be there before this is known
+                moving.away(way.to.domain()); // Buffering must start before the resent stanzas are routed.
             }
             return isLost;
         });
@@ -232,7 +242,7 @@ final class ComponentWays {
         }
     }
 
-    /** Called about once a second: nobody waits for ever for a word that does not come. */
+    /** Times out the queues whose receipts do not arrive. Called about once a second. */
     void tick() {
         for (Way way : ways.values()) {
             way.loop.execute(() -> releaseConfirmed(way));
@@ -240,20 +250,20 @@ final class ComponentWays {
             way.seconds = isThere && !way.awaited ? 0 : way.seconds + 1;
             if (way.seconds > PATIENCE) {
                 way.seconds = 0;
-                // A connection that is there may still take what it has: only the others do not wait for it any more.
+                // A connection that still exists may yet write its stanzas, so only the newer stanzas are unblocked.
                 way.loop.execute(isThere ? () -> goOn(way) : () -> end(way, unknown));
             }
         }
     }
 
-    /** A way that is idle would otherwise keep its confirmed stanzas until the next one is sent. */
+    /** An idle queue would otherwise keep its confirmed stanzas until the next one is sent. */
     private void releaseConfirmed(Way way) {
         if (ways.containsKey(way.id)) {
             way.isSettled();
         }
     }
 
-    /** While this node is out of touch nobody can say what has become of anything. Any thread. */
+    /** When this node recovers from fencing, the outcome of all unconfirmed stanzas is unknown. Thread-safe. */
     void serving(boolean now) {
         if (now && fenced) {
             ways.values().forEach(way -> way.loop.execute(() -> end(way, unknown)));

@@ -12,9 +12,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 
 /**
- * Copies of messages for those other resources of sender and receiver that want them. A copy is one of several: it is
- * dropped when its receiver has gone, and never answered. An account of which no resource wants copies costs one look at
- * its list of bindings.
+ * Sends carbon copies (XEP-0280) to the other resources of a message's sender and recipient. A copy is dropped, never
+ * bounced, if its resource has gone. If no resource has enabled carbons, the cost is one scan of the account's
+ * bindings.
  */
 final class CopyRules {
     private final Directory directory;
@@ -27,7 +27,10 @@ final class CopyRules {
         this.delivery = delivery;
     }
 
-    /** For the sender's resources; what somebody writes to the own account is copied as received. */
+    /**
+     * Copies a message to the sender's other resources. A message to the sender's own account is copied as received
+     * instead.
+     */
     void sent(FullJid sender, Message message, Transit transit) {
         Jid to = message.to();
         if (to != null && !to.bare().equals(sender.bareJid())) {
@@ -40,7 +43,11 @@ final class CopyRules {
         }
     }
 
-    /** For the receiver's; {@code got}: who gets the message itself. */
+    /**
+     * Copies a message to the recipient's other resources.
+     *
+     * @param got matches the resources that get the original
+     */
     void received(BareJid account, Message message, Transit transit, Predicate<Binding> got) {
         if (transit.hops() == 0) {
             FullJid sender =
@@ -69,7 +76,8 @@ final class CopyRules {
         if (!isWanted(bindings)) {
             return;
         }
-        // What the receiver's account marks is its own; what is sent is marked by the sender's, for its resources.
+        // A received message already has the stanza ID of the recipient's account. A sent copy gets one from the
+        // sender's account.
         Message marked = direction == RouteHooks.Direction.SENT
                 ? hooks.marked(hooks.cleaned(message, account), account)
                 : message;

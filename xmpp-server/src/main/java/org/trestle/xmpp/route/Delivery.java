@@ -17,10 +17,10 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** The last step: a decided stanza goes to an endpoint of this node on its loop, or to another node. */
+/** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
 final class Delivery {
 
-    /** What happens to a stanza whose endpoint turned out to be gone: its address is asked again, without that one. */
+    /** Routes a stanza again by its address, excluding an endpoint that was found to be gone. */
     interface Missed {
         void missed(Transit transit, String endpoint);
     }
@@ -60,7 +60,10 @@ final class Delivery {
         return node.equals(self.get());
     }
 
-    /** To a session, wherever it is, or will be; false when nothing has happened to the stanza. */
+    /**
+     * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
+     * stanza was not handled.
+     */
     boolean to(Binding session, Recipient recipient, Transit transit) {
         boolean isHere = isHere(session.node());
         Endpoint here = isHere ? endpoints.get(session.session()) : null;
@@ -68,14 +71,17 @@ final class Delivery {
             return true;
         }
         if (isHere && here == null) {
-            here = endpoints.get(session.session()); // it may have come since it was looked for
+            here = endpoints.get(session.session()); // The session may have been registered since the first lookup.
         }
         return isHere
                 ? here != null && hand(here, recipient, transit)
                 : to(session.node(), session.session(), recipient, transit);
     }
 
-    /** To an endpoint of a node; false when it is not there or cannot be reached: nothing has happened to the stanza. */
+    /**
+     * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
+     * or unreachable.
+     */
     boolean to(NodeId node, String endpoint, Recipient recipient, Transit transit) {
         if (isHere(node)) {
             Endpoint here = endpoints.get(endpoint);
@@ -85,7 +91,7 @@ final class Delivery {
                 && link.send(node, recipient, recipient == Recipient.ADDRESS ? null : endpoint, transit);
     }
 
-    /** From another node, for one endpoint. */
+    /** Delivers a stanza that another node has addressed to a specific endpoint. */
     void arrived(@Nullable String endpoint, Recipient recipient, Transit transit) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
         if (here == null || !hand(here, recipient, transit)) {
@@ -93,7 +99,7 @@ final class Delivery {
         }
     }
 
-    /** To an endpoint of this node, on its loop; false when that loop has stopped. */
+    /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
     boolean hand(Endpoint endpoint, Recipient recipient, Transit transit) {
         if (endpoint.loop().inEventLoop()) {
             deliver(endpoint, recipient, transit);
@@ -144,7 +150,10 @@ final class Delivery {
         decided(endpoint, recipient, transit);
     }
 
-    /** What says itself that it is late may be, as may what comes from a session that ended (XEP-0198). */
+    /**
+     * Drops or bounces an overtaken stanza. A message with a delay stamp may arrive out of order and is delivered,
+     * which includes messages rerouted from an ended session (XEP-0198).
+     */
     private void overtaken(ClientSession session, Recipient recipient, Transit transit) {
         Stanza stanza = transit.stanza();
         boolean isDelayed = stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null;
@@ -223,7 +232,11 @@ final class Delivery {
         }
     }
 
-    /** {@code tried}: what was here by that name, and does not take it. */
+    /**
+     * Handles a stanza that its endpoint did not accept.
+     *
+     * @param tried the local endpoint with that ID, if there was one
+     */
     private void miss(String endpoint, @Nullable Endpoint tried, Recipient recipient, Transit transit) {
         if (RemoteSource.caresFor(transit)) {
             return;
@@ -234,7 +247,10 @@ final class Delivery {
         }
     }
 
-    /** The session that was meant, when it is on another node now, on its way, or has just come. */
+    /**
+     * Returns the directory entry of the intended session if it has moved away, is failing over, or has just arrived
+     * here.
+     */
     private @Nullable Binding elsewhere(String endpoint, @Nullable Endpoint tried, Stanza stanza) {
         Jid to = stanza.to();
         if (to != null && !endpoint.isEmpty()) {
@@ -248,7 +264,7 @@ final class Delivery {
         return null;
     }
 
-    /** The endpoint that was meant is gone. */
+    /** Drops, bounces or reroutes a stanza whose endpoint has ended. */
     void lost(String endpoint, Recipient recipient, Transit transit) {
         if (recipient == Recipient.EACH) {
             meters.dropped(Drop.COPY);

@@ -5,11 +5,11 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.session.LocalDomains;
 
 /**
- * Who serves which domain: what the router asks first of each stanza. Any thread.
+ * Determines what serves a domain, which is the first routing decision for each stanza. Thread-safe.
  *
- * @param accounts the domains of this server
+ * @param accounts the local domains
  * @param mayConnect whether a component may connect as a domain
- * @param ofServices whether a feature serves a domain, unless a component does
+ * @param ofServices whether a feature serves a domain; a component takes precedence
  */
 record DomainServers(
         LocalDomains accounts, Directory directory, Predicate<String> mayConnect, Predicate<String> ofServices) {

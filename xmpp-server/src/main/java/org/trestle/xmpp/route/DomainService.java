@@ -5,9 +5,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Something of this server that serves domains of its own, such as rooms; implemented by features. */
+/** A feature that serves domains of its own, such as multi-user chat. */
 public interface DomainService {
-    /** Nobody. */
+    /** A service without domains. */
     DomainService NONE = new DomainService() {
         @Override
         public boolean serves(String domain) {
@@ -18,9 +18,12 @@ public interface DomainService {
         public void take(Stanza stanza, Jid to, @Nullable Source source) {}
     };
 
-    /** {@code domain} is canonical. Any thread. */
+    /** Returns whether this service handles the canonical {@code domain}. Thread-safe. */
     boolean serves(String domain);
 
-    /** A stanza for such a domain, on the sender's loop; {@code source} is null for those of this server itself. */
+    /**
+     * Handles a stanza for one of the service's domains, on the sender's event loop. {@code source} is null for the
+     * server's own stanzas.
+     */
     void take(Stanza stanza, Jid to, @Nullable Source source);
 }

@@ -6,17 +6,18 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** What nodes say to each other on the bus. */
+/** The routing frames that nodes exchange on the bus. */
 sealed interface Frame {
 
     /**
-     * A stanza on its way.
+     * A routed stanza.
      *
-     * @param hops how many nodes have sent it after its receiver
-     * @param endpoint the session or connection it is for, null with {@link Recipient#ADDRESS}
-     * @param session that of the sender, of presence and with a number; empty when it has none
-     * @param number by which the sender's session knows the stanza, so that it is not taken twice; 0 when it has none
-     * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier releases
+     * @param hops how often it has already been forwarded or rerouted
+     * @param endpoint the session or connection that it is for; null with {@link Recipient#ADDRESS}
+     * @param session the sender's session ID, for presence and numbered stanzas; otherwise empty
+     * @param number the sender's sequence number for duplicate detection, or 0 if there is none
+     * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
+     *     releases
      */
     record Carried(
             Recipient recipient,
@@ -33,25 +34,28 @@ sealed interface Frame {
     }
 
     /**
-     * A stanza for one connection of a component, of which the sender wants to know whether it was given to the socket.
+     * A stanza for one component connection, for which the sending node wants a delivery receipt.
      *
-     * @param way which of the sender's {@link ComponentWays}
-     * @param number the how many-th there, from 1 on
+     * @param way the ID of its queue in the sender's {@link ComponentWays}
+     * @param number its position in that queue, starting at 1
      */
     record Tracked(long way, int number, Carried carried) implements Frame {}
 
-    /** What was sent on these ways has been given to components up to these numbers. */
+    /** Delivery receipts: for each queue ID, the highest number that was written to the component's socket. */
     record Written(Map<Long, Integer> ways) implements Frame {}
 
-    /** A connection of a component is over: what was not {@link Written} before never will be. */
+    /** A component connection has closed. Stanzas without an earlier {@link Written} receipt were not delivered. */
     record Over(String connection) implements Frame {}
 
-    /** A component has lost a connection, and may come back. */
+    /** A component has lost a connection and may reconnect. */
     record Away(String domain) implements Frame {}
 
-    /** Stop ({@code on} false) or go on reading from {@code source}, for the sake of {@code holder}. */
+    /** Pauses ({@code on} is false) or resumes reading from {@code source}, on behalf of {@code holder}. */
     record Flow(boolean on, Jid source, String holder) implements Frame {}
 
-    /** {@code to}, at a component of which the receiver has a connection, was told that {@code from} is available, or not. */
+    /**
+     * The component address {@code to} was sent available or unavailable presence of {@code from}. Sent to the nodes
+     * with other connections of that component.
+     */
     record Seen(boolean available, Sender from, Jid to) implements Frame {}
 }

@@ -12,14 +12,17 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaBytes;
 
 /**
- * Frames to bytes and back. A stanza is: one byte of version and kind of frame; one of kind and type of stanza; one of
- * {@link Recipient}, hops, and which of id, language, session and number there are; the texts of to, from, the aimed endpoint, and
- * the sender's session; the number, id and language; and the payload, byte for byte, to the end of the frame. Texts and numbers are
- * those of {@link StanzaBytes}. A tracked stanza has its way (64 bits) and number (32 bits) in front.
+ * Encodes and decodes routing frames.
  *
- * <p>The bits above the lower 32 of the number hold the priority of the sender. Earlier releases ignore them.
+ * <p>A stanza frame starts with three bytes: the version and frame type; the stanza's kind and type; and the
+ * {@link Recipient}, the hop count and flags for the optional fields. Then follow to, from, the target endpoint, the
+ * sender's session, the sequence number, the ID and the language. The unchanged payload fills the rest of the frame.
+ * Strings and numbers are encoded by {@link StanzaBytes}. A tracked stanza is preceded by its queue ID (64 bits) and
+ * position (32 bits).
+ *
+ * <p>The bits above the lower 32 of the sequence number hold the priority of the sender. Earlier releases ignore them.
  */
-@SuppressWarnings("EnumOrdinal") // of the recipients, which are part of the version of the frames
+@SuppressWarnings("EnumOrdinal") // The ordinals of Recipient are part of the frame format.
 final class FrameCodec {
     private static final int STANZA = 0x10;
     private static final int STOP = 0x11;
@@ -141,7 +144,7 @@ final class FrameCodec {
                     long way = in.readLong();
                     int number = in.readInt();
                     if (in.readByte() != STANZA) {
-                        throw new IllegalArgumentException("a way without a stanza");
+                        throw new IllegalArgumentException("a tracked frame contains no stanza");
                     }
                     yield new Frame.Tracked(way, number, carried(in));
                 }
@@ -192,7 +195,7 @@ final class FrameCodec {
 
     private static String text(@Nullable Jid jid) {
         if (jid == null) {
-            throw new IllegalArgumentException("a stanza on the bus has both addresses");
+            throw new IllegalArgumentException("a stanza on the bus must have a sender and a recipient");
         }
         return jid.toString();
     }

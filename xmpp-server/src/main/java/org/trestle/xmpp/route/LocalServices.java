@@ -8,32 +8,34 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * What this server does itself with requests; implemented by the features. Called on the sender's event loop. Answers go to
- * the connection that has asked when it is one of this node: of several connections of a component only one has its address.
+ * Handles the stanzas that the server answers itself. The features implement it, and it is called on the sender's event
+ * loop. Responses go directly to the requesting connection if that is on this node, because routing by address reaches
+ * only the active connection of a component.
  */
 public interface LocalServices {
 
-    /** What serves domains of its own. */
+    /** Returns the service for the domains that features serve. */
     DomainService domains();
 
-    /** A request or an answer to a local domain itself (RFC 6121 8.3, RFC 6120 10.5.2). */
+    /** Handles an IQ addressed to a local domain (RFC 6121 8.3, RFC 6120 10.5.2). */
     void server(Iq iq, @Nullable Source asker);
 
-    /** A request or an answer to an account, which the server treats on its behalf (RFC 6121 8.5.2.1.3). */
+    /** Handles an IQ addressed to a bare JID, on behalf of that account (RFC 6121 8.5.2.1.3). */
     void account(Iq iq, BareJid account, @Nullable Source asker);
 
     /**
-     * A subscription (RFC 6121 3) or a probe (4.3.2) for an account, from somebody who is not an account of this server.
+     * Handles a subscription stanza (RFC 6121 3) or a probe (4.3.2) for an account from a sender that is not a local
+     * account.
      *
-     * @return false when nobody took it: the available resources get it
+     * @return false if no feature handled it, so that it goes to the available resources
      */
     boolean presence(Presence presence, BareJid account, @Nullable Source sender);
 
     /**
-     * A normal or chat message that no resource of the account can take now (RFC 6121 8.5.2.2.1, 8.5.4): the account may not
-     * exist. Whoever takes it answers for it from now on.
+     * Handles a normal or chat message that no resource can receive now (RFC 6121 8.5.2.2.1, 8.5.4). The account may
+     * not exist. A feature that accepts the message is responsible for it from then on.
      *
-     * @return false when nobody took it: the sender gets an error
+     * @return false if no feature accepted it, so that the sender gets an error
      */
     boolean unreceived(Message message, BareJid account, @Nullable Source sender);
 }

@@ -17,14 +17,14 @@ import org.trestle.xmpp.session.DrainingNodes;
 import org.trestle.xmpp.session.SessionMemory;
 
 /**
- * Keeps what is for a component that is nowhere and is expected: a node that is being emptied has asked it to go, or it has lost its
- * last connection without a word. Usually that takes a moment. What is sent on one event loop waits in one queue, which is confined to
- * that loop, so the order stays.
+ * Buffers stanzas for a component that has no connection but is expected to reconnect shortly, because a draining node
+ * has redirected it or it has lost its last connection unexpectedly. Each event loop has its own queue per component,
+ * which preserves the order.
  */
 final class MovingComponents implements Directory.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(MovingComponents.class);
     private static final int SECONDS = 10;
-    /** Bytes of one loop for one component; more are answered with an error, as without this. */
+    /** The buffer limit per event loop and component. Further stanzas are bounced. */
     private static final long MOST = 8 << 20;
 
     private final Directory directory;
@@ -33,11 +33,11 @@ final class MovingComponents implements Directory.Listener {
     private final Consumer<Transit> router;
     private final SessionMemory memory;
     private final RouteMeters meters;
-    /** With the seconds that are left. */
+    /** The components that are expected to reconnect, with the seconds left to do so. */
     private final Map<String, Integer> moving = new ConcurrentHashMap<>();
 
     private final Map<Lane, Queued> kept = new ConcurrentHashMap<>();
-    /** How much was given up since this was said last. */
+    /** For each component, the number of stanzas bounced since the last log message. */
     private final Map<String, Integer> givenUp = new ConcurrentHashMap<>();
 
     private record Lane(String domain, EventExecutor loop) {}
@@ -45,11 +45,14 @@ final class MovingComponents implements Directory.Listener {
     private static final class Queued {
         final List<Transit> all = new ArrayList<>();
         long bytes;
-        /** Older ones may have to go first, wherever the component is. */
+        /** Whether the queue waits for older unconfirmed stanzas, even if the component is connected. */
         boolean isBlocked;
     }
 
-    /** {@code loop}: of this thread; {@code router} decides again. */
+    /**
+     * @param loop returns the event loop of the calling thread
+     * @param router routes a released stanza again
+     */
     MovingComponents(
             Directory directory,
             DrainingNodes draining,
@@ -69,17 +72,20 @@ final class MovingComponents implements Directory.Listener {
         return !moving.isEmpty() && moving.containsKey(domain);
     }
 
-    /** It has lost a connection, and may come back. Any thread. */
+    /** Starts waiting for a component that has lost a connection. Thread-safe. */
     void away(String domain) {
         moving.put(domain, SECONDS);
     }
 
-    /** Takes a stanza behind others that wait; false when none do. */
+    /** Queues a stanza behind already buffered ones. Returns false if there are none, or there is no room. */
     boolean isBehind(String domain, Transit transit) {
         return !kept.isEmpty() && kept.containsKey(new Lane(domain, loop.get())) && keep(domain, transit);
     }
 
-    /** Takes a stanza for a component that is nowhere; false when nobody knows that it is on its way. */
+    /**
+     * Buffers a stanza for a disconnected component. Returns false if the component is not expected to reconnect, or
+     * there is no room.
+     */
     boolean keep(String domain, Transit transit) {
         EventExecutor here = loop.get();
         Lane lane = new Lane(domain, here);
@@ -91,19 +97,22 @@ final class MovingComponents implements Directory.Listener {
             return false;
         }
         if (!isMoving(domain) && !waiting.isBlocked) {
-            goOn(lane, false); // it came between the question and the answer
+            goOn(lane, false); // The component reconnected after the check above.
         }
         return true;
     }
 
-    /** Keeps a stanza until it is {@linkplain #drain taken out}; false when there are too many. On an event loop. */
+    /**
+     * Buffers a stanza until it is {@linkplain #drain drained}, and returns false if there is no room. Must be called
+     * on an event loop.
+     */
     boolean block(String domain, Transit transit) {
         Queued waiting = kept.computeIfAbsent(new Lane(domain, loop.get()), known -> new Queued());
         waiting.isBlocked = true;
         return add(domain, waiting, transit);
     }
 
-    /** Takes out what waits on this loop. */
+    /** Removes and returns the stanzas that this event loop has buffered for the component. */
     List<Transit> drain(String domain) {
         Queued waiting = kept.isEmpty() ? null : remove(new Lane(domain, loop.get()));
         return waiting == null ? List.of() : waiting.all;
@@ -143,7 +152,7 @@ final class MovingComponents implements Directory.Listener {
         }
     }
 
-    /** Called about once a second: who does not come in time has gone. */
+    /** Stops waiting for components that have not reconnected in time. Called about once a second. */
     void tick() {
         for (String domain : List.copyOf(givenUp.keySet())) {
             Integer count = givenUp.remove(domain);

@@ -10,16 +10,16 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Whose presence was delivered to whom on this node as available, both ways round. Each audience remembers a bounded
- * number. Any thread.
+ * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
+ * The number of entries per audience is bounded. Thread-safe.
  */
 final class PresenceLedger {
 
     /**
-     * Who was told.
+     * A recipient of presence.
      *
-     * @param audience {@link org.trestle.xmpp.session.Endpoint#audience}
-     * @param to the address by which it was told
+     * @param audience see {@link org.trestle.xmpp.session.Endpoint#audience}
+     * @param to the address to which the presence was sent
      */
     record Told(String audience, Jid to) {}
 
@@ -43,7 +43,7 @@ final class PresenceLedger {
     private final int most;
     private final Budget budget;
 
-    /** {@code most}: addresses that one audience remembers. */
+    /** @param most the maximum number of entries per audience */
     PresenceLedger(int most, Budget budget) {
         this.budget = budget;
         this.most = most;
@@ -88,7 +88,7 @@ final class PresenceLedger {
         return true;
     }
 
-    /** Whether it was there. */
+    /** Removes an entry and returns whether it existed. */
     boolean remove(Sender from, Told receiver) {
         removeHeard(from, receiver);
         Set<Told> receivers = told.get(from);
@@ -97,7 +97,7 @@ final class PresenceLedger {
         return was;
     }
 
-    /** Everybody who was told of this sender; nobody afterwards. */
+    /** Removes and returns all recipients of this sender's presence. */
     Set<Told> end(Sender from) {
         Set<Told> receivers = told.remove(from);
         if (receivers == null) {
@@ -119,7 +119,7 @@ final class PresenceLedger {
         });
     }
 
-    /** The audience is gone. */
+    /** Removes all entries of an audience. */
     void forget(String audience) {
         Set<Heard> entries = heard.remove(audience);
         if (entries != null) {
@@ -131,7 +131,7 @@ final class PresenceLedger {
         }
     }
 
-    /** Whether some of what the audience was told may not be remembered. */
+    /** Returns whether presence delivered to the audience may have gone unrecorded for lack of room. */
     boolean isFull(String audience) {
         Set<Heard> entries = heard.get(audience);
         return (entries != null && entries.size() >= most) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
@@ -142,19 +142,19 @@ final class PresenceLedger {
         return receivers != null && receivers.contains(receiver);
     }
 
-    /** Whether the audience was told of any session of this address. */
+    /** Returns whether the audience has the presence of any session of this address. */
     boolean knows(String audience, Jid from) {
         Set<Heard> entries = heard.get(audience);
         return entries != null
                 && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
     }
 
-    /** All senders; for the end of a whole domain. */
+    /** Returns all senders, so that those of a disconnected component can be found. */
     Set<Sender> senders() {
         return told.keySet();
     }
 
-    /** Calls back with everything that an audience was told. */
+    /** Passes each entry of an audience to the callback. */
     void each(String audience, BiConsumer<Sender, Jid> fromAndTo) {
         Set<Heard> entries = heard.get(audience);
         if (entries != null) {

@@ -26,11 +26,12 @@ import org.trestle.xmpp.session.Source;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Tells {@code unavailable} to everybody here who was told that a session or component is available, once the directory
- * says that it ended, however it ended: a node that died cannot say so itself (RFC 6121 4.5.4 is the rule for sessions
- * that end without a word).
+ * Sends unavailable presence on behalf of an ended session or component to every local endpoint that received its
+ * available presence (RFC 6121 4.5.4). The directory triggers this, because a failed node cannot send the presence
+ * itself.
  *
- * <p>A component's connections on other nodes are noted too, so that whichever is active when the sender ends is told.
+ * <p>The presence delivered to a component is shared with the nodes of its other connections, so that whichever
+ * connection is active when the sender ends is notified.
  */
 final class PresenceWatch implements Directory.Listener {
     private final Supplier<NodeId> self;
@@ -72,14 +73,14 @@ final class PresenceWatch implements Directory.Listener {
         return !ledger.hasFew(sender) && !ledger.admits(sender, told(endpoint, to), Priority.ANONYMOUS);
     }
 
-    /** Returns whether the endpoint was told that the sender of this presence is available. */
+    /** Returns whether the endpoint has received available presence from the sender of this presence. */
     boolean isTracked(Presence presence, @Nullable Source source, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
         return from != null && to != null && ledger.contains(Sender.of(from, source), told(endpoint, to));
     }
 
-    /** Records that a sender was announced to an endpoint as available. On the loop of the endpoint. */
+    /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
     void arrived(Presence presence, Transit transit, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
@@ -96,8 +97,8 @@ final class PresenceWatch implements Directory.Listener {
     }
 
     /**
-     * A sender is about to say goodbye to an endpoint; on its loop. It is not told of the sender's end after that. False
-     * when it was told of the end already, because the directory's word has overtaken the goodbye.
+     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the endpoint was
+     * already notified, because the directory change arrived first. Runs on the endpoint's event loop.
      */
     boolean leaving(Presence presence, @Nullable Source source, Endpoint endpoint) {
         Jid from = presence.from();
@@ -127,7 +128,7 @@ final class PresenceWatch implements Directory.Listener {
             return false;
         }
         if (!exists(from)) {
-            // Either its end overtook its presence on the way here, or this node is behind: the log knows.
+            // Either the sender has already ended, or this node is behind in the log. A barrier decides which.
             unsure.add(from);
             makeSure();
         }
@@ -142,7 +143,7 @@ final class PresenceWatch implements Directory.Listener {
         return all;
     }
 
-    /** The session comes from another node, and has the presence of these. Of those who have gone since it is told now. */
+    /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
     void present(ClientSession session, Set<SessionCopy.Present> known) {
         for (SessionCopy.Present each : known) {
             remember(
@@ -152,7 +153,10 @@ final class PresenceWatch implements Directory.Listener {
         }
     }
 
-    /** Asks again whether those exist that were not there when they were heard of; without a cluster nobody can tell. */
+    /**
+     * Checks again, after a log barrier, the senders that were missing from the directory when their presence arrived.
+     * Without a quorum they remain undecided.
+     */
     void makeSure() {
         if (unsure.isEmpty()) {
             return;
@@ -189,8 +193,8 @@ final class PresenceWatch implements Directory.Listener {
     }
 
     /**
-     * Another node has told a component that has a connection here, too, or is about to: this node may be behind in the
-     * log. What is noted in vain goes when the sender ends.
+     * Records presence that another node has delivered to a component with a connection here. The entry is added even
+     * if this node has not seen that connection in the log yet; an unneeded entry is removed when the sender ends.
      */
     void seen(Frame.Seen seen) {
         PresenceLedger.Told told = new PresenceLedger.Told(audience(seen.to().domain()), seen.to());
@@ -218,7 +222,7 @@ final class PresenceWatch implements Directory.Listener {
         return false;
     }
 
-    /** An endpoint of this node has gone; on its loop. */
+    /** Called on the event loop of a local endpoint that has closed. */
     void removed(Endpoint endpoint) {
         if (!isComponent(endpoint.audience())) {
             ledger.forget(endpoint.audience());
@@ -234,7 +238,7 @@ final class PresenceWatch implements Directory.Listener {
         }
     }
 
-    /** A new connection elsewhere learns what the component was told, in case it has to take over. */
+    /** Sends the component's tracked presence to the node of its new connection, which may have to take over. */
     @Override
     public void attached(Attachment attachment) {
         String audience = audience(attachment.domain());
@@ -275,14 +279,17 @@ final class PresenceWatch implements Directory.Listener {
         }
     }
 
-    /** On a node that is behind, a newer session of the Jid can have told the receiver before the end of the older is seen. */
+    /**
+     * On a node that is behind in the log, the presence of a newer session of the JID can arrive before the end of the
+     * older one.
+     */
     private boolean isToldBySuccessor(Jid from, PresenceLedger.Told told) {
         Binding now =
                 from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
         return now != null && ledger.contains(new Sender(from, now.session()), told);
     }
 
-    /** Who is told: the session, or the active connection of the component when it is here. */
+    /** Returns the endpoint to notify: the session, or the component's active connection if it is on this node. */
     private @Nullable Endpoint endpoint(String audience) {
         if (!isComponent(audience)) {
             return endpoints.get(audience);

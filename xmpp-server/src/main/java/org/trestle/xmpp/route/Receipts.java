@@ -6,9 +6,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.NodeId;
 
-/** What components of this node have been given of what others had sent, and those are told of. Each event loop has its own. */
+/**
+ * Sends delivery receipts to other nodes for their stanzas that were written to components on this node. Each event
+ * loop batches its own receipts.
+ */
 final class Receipts {
-    /** So much lies between two words of one loop: a busy component would else cost a packet for each few stanzas. */
+    /**
+     * The minimum interval between receipts of one event loop. Without it, a busy component would cost a packet for
+     * every few stanzas.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final class Due {
@@ -29,12 +35,15 @@ final class Receipts {
         this.link = link;
     }
 
-    /** All up to this number of this way of a node has been given to the socket. */
+    /** Records that all stanzas up to this number in a node's queue were written to the socket. */
     void written(NodeId node, long way, int number) {
         due.get().ways.computeIfAbsent(node, known -> new HashMap<>()).merge(way, number, Math::max);
     }
 
-    /** Tells them at once, or a moment after the last word: what a node that dies has not told is sent again. */
+    /**
+     * Sends the pending receipts as soon as the minimum interval allows. If this node fails first, those stanzas are
+     * delivered twice.
+     */
     void tell() {
         Due now = due.get();
         if (now.ways.isEmpty() || now.planned) {

@@ -1,12 +1,12 @@
 package org.trestle.xmpp.route;
 
-/** Whom a stanza on the way is for, besides what its address says. */
+/** How a routed stanza selects its recipient, in addition to its address. */
 enum Recipient {
-    /** Whoever has its address when it arrives. */
+    /** Whichever endpoint has the address when the stanza arrives. */
     ADDRESS,
-    /** One endpoint, and nobody else gets a copy: when it has gone, its address is asked again. */
+    /** One specific endpoint, as the only recipient. If it has gone, the stanza is routed again by its address. */
     ONLY,
-    /** One endpoint of several that get a copy each: when it has gone, nothing is missing. */
+    /** One of several endpoints that each get a copy. If it has gone, the copy is dropped. */
     EACH;
 
     private static final Recipient[] ALL = values();

@@ -10,10 +10,10 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 
-/** Stops and releases senders of this node for receivers on other nodes that do not keep up. */
+/** Pauses and resumes local senders on behalf of slow recipients on other nodes. */
 final class RemoteHolds {
 
-    /** A receiver on another node. */
+    /** A recipient on another node. */
     private record Holder(NodeId node, String name) {}
 
     private final Supplier<NodeId> self;
@@ -26,7 +26,10 @@ final class RemoteHolds {
         this.endpoints = parts.endpoints();
     }
 
-    /** A component's connections stop together: which of them had sent is not known to the receiver. */
+    /**
+     * All local connections of a component are paused together, because the recipient does not know which of them sent
+     * the stanza.
+     */
     void flow(NodeId node, Frame.Flow flow) {
         Holder holder = new Holder(node, flow.holder());
         if (flow.source() instanceof FullJid full) {

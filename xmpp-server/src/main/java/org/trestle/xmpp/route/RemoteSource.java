@@ -7,7 +7,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Source;
 
-/** A sender behind another node: told by frames to stop and to go on. */
+/** A sender on another node, which is paused and resumed with flow control frames. */
 final class RemoteSource implements Source {
     private final BusLink link;
     private final NodeId node;
@@ -16,10 +16,13 @@ final class RemoteSource implements Source {
     private final Priority priority;
     private final @Nullable Receipt receipt;
 
-    /** By what name the sender's node knows the stanza that came with this source, and who tells it what has become of that. */
+    /** Identifies a tracked stanza in its sender's queue, and holds the object that sends the receipt. */
     record Receipt(Receipts receipts, long way, int number) {}
 
-    /** {@code session}: its identity in the directory, empty when it is not known or is none; {@code receipt}: null when nobody asks. */
+    /**
+     * @param session the sender's session ID, or empty if it has none or it is unknown
+     * @param receipt null if the sending node wants no receipt
+     */
     RemoteSource(BusLink link, NodeId node, Jid address, String session, Priority priority, @Nullable Receipt receipt) {
         this.priority = priority;
         this.link = link;
@@ -29,7 +32,7 @@ final class RemoteSource implements Source {
         this.receipt = receipt;
     }
 
-    /** Whether the sender's node sends the stanza to another connection when this one does not get it. */
+    /** Returns whether the sender's node resends the stanza to another connection unless it gets a receipt. */
     static boolean caresFor(Transit transit) {
         return transit.source() instanceof RemoteSource remote && remote.receipt != null;
     }

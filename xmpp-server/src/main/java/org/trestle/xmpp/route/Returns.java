@@ -15,10 +15,12 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * What becomes of stanzas that were sent to another node and not acknowledged by it until it, or this node, was lost. Most
- * had not arrived; the last ones may have. So a message to an account is sent on, or stored: twice, with one id, is better
- * than never. A request, and what is for a component, is answered with an error instead: its sender can ask again, and
- * doing something twice is worse than saying that it is not known to be done.
+ * Handles the stanzas that the bus returns because their destination node, or this node, was lost while they were in
+ * flight. Most had not arrived, but the last ones may have.
+ *
+ * <p>A message for an account is rerouted or stored, because a duplicate with the same ID is better than a loss. An IQ
+ * request or an untracked stanza for a component is bounced instead: its sender can retry, and executing a request
+ * twice is worse than reporting an unknown outcome.
  */
 final class Returns {
     private final Directory directory;
@@ -31,7 +33,7 @@ final class Returns {
     private final LongPredicate isOwn;
     private final FastThreadLocal<@Nullable Message> last = new FastThreadLocal<>();
 
-    /** {@code isOwn}: whether {@link ComponentWays} of this process care for what was sent on this way. */
+    /** @param isOwn whether {@link ComponentWays} of this process is responsible for the stanzas with this queue ID */
     Returns(
             Directory directory,
             LocalDomains domains,
@@ -51,10 +53,10 @@ final class Returns {
         this.isOwn = isOwn;
     }
 
-    /** On the event loop that had sent it, in the order in which it had. */
+    /** Called on the event loop that sent the frames, in their original order. */
     void returned(NodeBus.Returned back) {
         if (!FrameCodec.isStanza(back.frame())) {
-            return; // a word about a receiver, a component or a session that is gone
+            return; // Control frames and replication records are obsolete by now.
         }
         Frame frame = FrameCodec.decode(back.frame());
         if (frame instanceof Frame.Tracked tracked) {
@@ -70,28 +72,29 @@ final class Returns {
         Stanza stanza = carried.stanza();
         Jid to = stanza.to();
         if (to == null) {
-            throw new IllegalArgumentException("a stanza on the bus has a receiver");
+            throw new IllegalArgumentException("a stanza on the bus must have a recipient");
         }
         Binding survivor = domains.test(to.domain()) ? survivor(to, carried, back) : null;
         if (survivor != null) {
             goesOn(survivor, carried, back);
         } else if (back.had()) {
-            return; // it had arrived, and was for nobody who goes on
+            return; // The stanza had arrived, and its recipient did not survive the node.
         } else if (!domains.test(to.domain())) {
             ofComponent(stanza);
         } else if (stanza instanceof Message message) {
             message(message, to, carried, back);
         } else if (stanza instanceof Presence) {
-            meters.dropped(Drop.PRESENCE_TO_NOBODY); // a new session asks anew
+            meters.dropped(Drop.PRESENCE_TO_NOBODY); // A new session probes for presence itself.
         } else {
             answered(stanza);
         }
     }
 
-    /** The session that it was sent to, when that has outlived the node; null when it has not. */
+    /** Returns the session to which the stanza was sent if it has survived its node, or else null. */
     private @Nullable Binding survivor(Jid to, Frame.Carried carried, NodeBus.Returned back) {
         String endpoint = carried.endpoint();
-        // Its node may have lost its majority with this one, and the entry that says so is yet to come.
+        // Its node may have lost the quorum together with this one, and the log entry that records this may still be
+        // pending.
         boolean isInDoubt = back.had() && carried.number() != 0;
         Binding now = present(to, endpoint);
         return now != null
@@ -101,12 +104,12 @@ final class Returns {
                 : null;
     }
 
-    /** Whoever has the session now knows by the number whether it had this already. */
+    /** Resends a stanza to a surviving session, which filters duplicates by sequence number. */
     private void goesOn(Binding session, Frame.Carried carried, NodeBus.Returned back) {
         Stanza stanza = carried.stanza();
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
         if (back.had() && carried.number() == 0 && !isRepeatable) {
-            return; // nobody could tell, and it has most probably arrived
+            return; // A duplicate could not be detected, and the stanza has most probably arrived.
         }
         Transit again = new Transit(stanza, null, 1, carried.session(), carried.number());
         if (!delivery.to(session, carried.recipient(), again)) {
@@ -130,7 +133,10 @@ final class Returns {
         }
     }
 
-    /** The session that the message was sent to, or, when only its address was said, whoever has that now. */
+    /**
+     * Returns the session to which the message was sent or, if it was routed by address only, the session that has that
+     * address now.
+     */
     private @Nullable Binding present(Jid to, @Nullable String endpoint) {
         if (endpoint == null) {
             return to instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
@@ -147,23 +153,29 @@ final class Returns {
         return undelivered.isElsewhere(message, copy, position, "");
     }
 
-    /** Of the copies for several sessions that were on the lost node, which follow each other, one goes on. */
+    /**
+     * Detects consecutive copies of one message for several sessions of the lost node, so that only the first is
+     * rerouted.
+     */
     private boolean isTwin(Message message, boolean copy) {
         Message before = last.getIfExists();
         last.set(copy ? message : null);
         return copy && message.equals(before);
     }
 
-    /** Nobody knows whether the component has got it. */
+    /** Handles a stanza that a component may or may not have received. */
     void ofComponent(Stanza stanza) {
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            router.missed(new Transit(stanza, null, 1), ""); // to hear of an end twice does no harm
+            router.missed(new Transit(stanza, null, 1), ""); // Duplicate unavailable presence is harmless.
         } else {
             answered(stanza);
         }
     }
 
-    /** Who asks learns that nobody knows; an answer is sent on, because who gets it twice heeds one of them. */
+    /**
+     * Bounces a stanza whose outcome is unknown. A response is resent instead, because its recipient ignores a
+     * duplicate.
+     */
     private void answered(Stanza stanza) {
         if (stanza.isError() || (stanza instanceof Iq iq && !iq.isRequest())) {
             router.missed(new Transit(stanza, null, 1), "");

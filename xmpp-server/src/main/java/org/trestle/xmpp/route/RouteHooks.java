@@ -9,49 +9,59 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * What features do with stanzas on their way: the first stage asks several in turn, the others have at most one feature, and a stage
- * without one costs nothing.
- * Set while the features are installed, read-only afterwards. All are called on the sender's event loop, on the sender's
- * node, and must not block.
+ * The hooks through which features take part in routing. The first stage chains several hooks, and the other stages
+ * have at most one; a stage without a hook costs nothing. Hooks are set while the features are installed and are
+ * read-only afterwards. They run on the sender's node and event loop, and must not block.
  */
 public final class RouteHooks {
 
-    /** First stage: whether a stanza goes on at all. What this server answers to a refusal is not asked about. */
+    /**
+     * The first stage, which decides whether a stanza is routed at all. The server's error for a refused stanza is not
+     * filtered.
+     */
     @FunctionalInterface
     public interface Screen {
-        /** Null when the stanza goes on; {@code source} is null for stanzas of this server. */
+        /** Returns null to let the stanza pass. {@code source} is null for the server's own stanzas. */
         @Nullable
         Refusal screen(Stanza stanza, @Nullable Source source);
     }
 
-    /** A stanza goes no further; {@code error} is what its sender is told, null for nothing. */
+    /** The decision to block a stanza. {@code error} is returned to its sender, or is null to drop it silently. */
     public record Refusal(@Nullable StanzaError error) {}
 
-    /** Second stage: by what id an account knows a message. */
+    /** The second stage, which assigns the account's stanza ID (XEP-0359) to a message. */
     public interface Stamp {
-        /** A message of a client or component for this account, without what only the server may put into it. */
+        /**
+         * Removes the elements that only the server may add from a client's or component's message for this account.
+         */
         Message cleaned(Message message, BareJid account);
 
-        /** A message that more than one resource of the account, or one that comes later, may see; changed once only. */
+        /**
+         * Adds a stanza ID to a message that several resources, or a later session, may see. A message is stamped only
+         * once.
+         */
         Message marked(Message message, BareJid account);
 
         /** Like {@link #marked}, but a message that its sender sends again with the same sequence number gets the same ID. */
         Message markedRepeatably(Message message, BareJid account, String sequence, int number);
     }
 
-    /** Third stage: the copies for the resources that want them (see {@link org.trestle.xmpp.session.Availability}). */
+    /**
+     * The third stage, which builds carbon copies for the resources that want them (see
+     * {@link org.trestle.xmpp.session.Availability}).
+     */
     @FunctionalInterface
     public interface Copies {
-        /** What a copy has between its tags; null when this message is not copied. */
+        /** Returns the payload of the carbon copy, or null if this message is not copied. */
         @Nullable
         Payload copy(Message message, Direction direction);
     }
 
-    /** Whose resources a copy is for. */
+    /** Whose resources a carbon copy is for. */
     public enum Direction {
-        /** Those of the sender. */
+        /** The sender's resources. */
         SENT,
-        /** Those of the receiver. */
+        /** The recipient's resources. */
         RECEIVED
     }
 
@@ -59,7 +69,7 @@ public final class RouteHooks {
     private @Nullable Stamp stamp;
     private @Nullable Copies copies;
 
-    /** Adds one that is asked when those before let a stanza go on. */
+    /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
     public void screen(Screen hook) {
         Screen before = screen;
         screen = before == null
@@ -70,7 +80,7 @@ public final class RouteHooks {
                 };
     }
 
-    /** @throws IllegalStateException when another feature has this stage; so do the others */
+    /** @throws IllegalStateException if another feature has already set this hook */
     public void stamp(Stamp hook) {
         free(stamp);
         stamp = hook;
@@ -83,11 +93,11 @@ public final class RouteHooks {
 
     private static void free(@Nullable Object hook) {
         if (hook != null) {
-            throw new IllegalStateException("two features have one stage of the route");
+            throw new IllegalStateException("another feature has already set this routing hook");
         }
     }
 
-    /** Whether a stanza goes no further, for those who deliver without the router; null when it goes on. */
+    /** Applies the filters, for callers that deliver without the router. Returns null if the stanza may pass. */
     public @Nullable Refusal screened(Stanza stanza, @Nullable Source source) {
         Screen hook = screen;
         return hook == null ? null : hook.screen(stanza, source);

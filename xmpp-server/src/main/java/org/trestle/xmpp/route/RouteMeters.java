@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** Counters of the router; all exist from the start, so that counting allocates nothing. */
+/** The counters of the router. All are created in advance, so that counting allocates nothing. */
 final class RouteMeters {
     private final Map<RouteOutcome, Counter> outcomes = new EnumMap<>(RouteOutcome.class);
     private final Map<Drop, Counter> drops = new EnumMap<>(Drop.class);
@@ -49,17 +49,17 @@ final class RouteMeters {
         counter(bounces, condition).increment();
     }
 
-    /** A presence was delivered to a receiver that already has more than are remembered. */
+    /** Counts presence that was delivered but not tracked, because the ledger had no room. */
     void untracked() {
         untracked.increment();
     }
 
-    /** So many stanzas went back because a component that had lost its connection did not come back in time. */
+    /** Counts stanzas that were bounced because a disconnected component did not reconnect in time. */
     void noComponent(int count) {
         noComponent.increment(count);
     }
 
-    /** A receiver was told {@code unavailable} for a session that ended without saying so. */
+    /** Counts unavailable presence that the server sent on behalf of an ended session. */
     void announced() {
         announced.increment();
     }

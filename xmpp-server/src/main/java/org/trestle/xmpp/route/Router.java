@@ -29,8 +29,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Where a stanza goes (RFC 6120 10, RFC 6121 8), by its address and the local view of the directory. Any event loop; no
- * locks; the payload is never looked at.
+ * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
+ * loop, takes no locks, and does not parse payloads.
  */
 public final class Router implements Switchboard {
     private final Directory directory;
@@ -56,13 +56,16 @@ public final class Router implements Switchboard {
     private final Subscription subscription;
     private final Subscription ofWaiting;
 
-    /** Gives the frames of other nodes first to {@code taker}, which says whether they are for it; before the first one. */
+    /**
+     * Offers every frame from another node to {@code taker} first, which returns whether it has consumed the frame.
+     * Must be called before the first frame arrives.
+     */
     public void frames(BiPredicate<NodeId, ByteBuf> taker) {
         others = taker;
         bus.receiveLast((node, frame) -> last(node, frame));
     }
 
-    /** Begins to route: frames from other nodes are taken from now on. */
+    /** Creates the router and starts receiving frames from other nodes. */
     public Router(RouterParts parts) {
         directory = parts.cluster().directory();
         domains = parts.domains();
@@ -175,12 +178,12 @@ public final class Router implements Switchboard {
         } else if (undelivered.isElsewhere(message, copy, position, session)) {
             meters.dropped(Drop.ELSEWHERE);
         } else {
-            // Not its first way through here: it was marked and copied then.
+            // The hop count is 1 because the message was already stamped and carbon-copied when it was first routed.
             decide(new Transit(undelivered.delayed(message, at), null, 1), session);
         }
     }
 
-    /** Nobody can say whether a component has got this. */
+    /** Handles a stanza that a component may or may not have received. */
     private void unknown(Transit transit) {
         returns.ofComponent(transit.stanza());
     }
@@ -194,7 +197,7 @@ public final class Router implements Switchboard {
         }
     }
 
-    /** What this server says itself, without a source, is neither marked nor copied. */
+    /** Routes a message. The server's own messages, which have no source, get no stanza ID here and no sent carbons. */
     private void message(Message message, @Nullable Source source) {
         Jid to = receiver(message);
         DomainServer server = servers.of(to.domain());
@@ -223,12 +226,12 @@ public final class Router implements Switchboard {
     static Jid receiver(Stanza stanza) {
         Jid to = stanza.to();
         if (to == null) {
-            throw new IllegalArgumentException("a stanza to route has an address");
+            throw new IllegalArgumentException("a routed stanza must have a recipient");
         }
         return to;
     }
 
-    /** {@code without}: an endpoint that has turned out to be gone although the directory may still name it. */
+    /** @param without an endpoint that was found to be closed, although the directory may still list it */
     private void decide(Transit transit, @Nullable String without) {
         Jid to = receiver(transit.stanza());
         decide(servers.of(to.domain()), to, transit, without);
@@ -282,7 +285,10 @@ public final class Router implements Switchboard {
         }
     }
 
-    /** RFC 6121 8.5.3.2: no resource matches. A chat goes to the account; who else writes learns that nobody is there. */
+    /**
+     * Handles a stanza for a resource that is not bound (RFC 6121 8.5.3.2). A chat message goes to the account,
+     * presence is dropped, and anything else is bounced.
+     */
     private void absent(FullJid to, Transit transit, @Nullable String without) {
         Stanza stanza = transit.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
@@ -320,7 +326,10 @@ public final class Router implements Switchboard {
         }
     }
 
-    /** Stanzas that a lost node had sent have been given back to it, or are sent again by its clients. */
+    /**
+     * Handles the last frames of a lost node. Stanzas among them are dropped, because they were returned to that node
+     * or will be resent by its clients.
+     */
     private void last(NodeId node, ByteBuf bytes) {
         if (!others.test(node, bytes)) {
             Frame frame = decoded(bytes);
@@ -374,16 +383,16 @@ public final class Router implements Switchboard {
         return sender == null ? Priority.RESERVED : sender;
     }
 
-    /** A session stops as itself; the addresses of a component all come from one place. */
+    /** Returns the address to pause: a session's full JID, or a component's domain for any address in it. */
     private Jid sourceOf(Stanza stanza) {
         Jid from = stanza.from();
         if (from == null) {
-            throw new IllegalArgumentException("a stanza on the bus has a sender");
+            throw new IllegalArgumentException("a stanza on the bus must have a sender");
         }
         return domains.test(from.domain()) ? from : Jid.of(from.domain());
     }
 
-    /** Whether an audience of this node is known to have the presence of an address; for tests and the console. */
+    /** Returns whether an audience on this node has the presence of an address. For tests and the console. */
     public boolean isRemembered(String audience, Jid from) {
         return watch.isRemembered(audience, from);
     }
@@ -394,7 +403,10 @@ public final class Router implements Switchboard {
         components.tick();
     }
 
-    /** Hears no more of the directory, and takes back no more: the next server of this node does. */
+    /**
+     * Stops listening to the directory and accepting returned frames. The next server on this node receives those
+     * frames.
+     */
     public void close() {
         bus.giveBack(null);
         subscription.close();

@@ -10,11 +10,11 @@ import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.session.SessionMemory;
 
 /**
- * What a router is made of.
+ * The dependencies of a {@link Router}.
  *
- * @param isComponent whether a domain is that of a component that may connect; decides what is said while it does not
- * @param services what this server does itself
- * @param hooks what the features do with stanzas on their way
+ * @param isComponent whether a component may connect as a domain; this selects the error while it is disconnected
+ * @param services handles the stanzas that the server answers itself
+ * @param hooks the routing hooks of the features
  */
 public record RouterParts(
         Cluster cluster,

@@ -6,9 +6,9 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Source;
 
 /**
- * Whose presence it is. Two sessions that had one full Jid one after the other are two.
+ * The sender of a presence. Successive sessions of one full JID are different senders.
  *
- * @param session its identity in the directory, empty for components and when it is not known
+ * @param session the session ID; empty for components and if it is unknown
  */
 record Sender(Jid jid, String session) {
 
@@ -16,7 +16,7 @@ record Sender(Jid jid, String session) {
         return new Sender(jid, session(source));
     }
 
-    /** The session behind a source, empty when it is none. */
+    /** Returns the session ID of a source, or an empty string if it has none. */
     static String session(@Nullable Source source) {
         if (source instanceof ClientSession session) {
             return session.id();

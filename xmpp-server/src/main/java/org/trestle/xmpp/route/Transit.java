@@ -9,22 +9,22 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * A stanza on its way through this node.
+ * A stanza with its routing metadata, while this node routes it.
  *
- * @param source who is stopped when the receiver is slow; null for stanzas of this server
- * @param hops how often it came here from elsewhere or missed its receiver
- * @param session of the sender; empty when it has none
- * @param number by which that session knows the stanza; 0 when it does not matter whether it comes twice
+ * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
+ * @param hops how often it was received from another node or rerouted
+ * @param session the sender's session ID, or empty if it has none
+ * @param number the sender's sequence number, or 0 if duplicates are not filtered
  */
 record Transit(Stanza stanza, @Nullable Source source, int hops, String session, int number) {
-    /** After this many a stanza is given up. */
+    /** A stanza with more hops than this is not forwarded again. */
     static final int MAX_HOPS = 3;
 
     Transit(Stanza stanza, @Nullable Source source, int hops) {
         this(stanza, source, hops, Sender.session(source), 0);
     }
 
-    /** One that its sender has just sent. */
+    /** Wraps a stanza that has just been received from its sender. */
     static Transit of(Stanza stanza, @Nullable Source source) {
         if (stanza instanceof Presence || !(source instanceof Endpoint endpoint) || endpoint.number() == 0) {
             return new Transit(stanza, source, 0);
@@ -37,17 +37,20 @@ record Transit(Stanza stanza, @Nullable Source source, int hops, String session,
         return source == null ? Priority.RESERVED : source.priority();
     }
 
-    /** The same on its next attempt. */
+    /** Returns this stanza with its hop count incremented. */
     Transit again() {
         return new Transit(stanza, source, hops + 1, session, number);
     }
 
-    /** Another stanza that goes the same way. */
+    /** Returns another stanza with the same routing metadata. */
     Transit with(Stanza other) {
         return new Transit(other, source, hops, session, number);
     }
 
-    /** As a session has sent it, also when it goes out from the account, such as a subscription: that one is told of a failure. */
+    /**
+     * Returns the stanza from the session's full JID, so that an error reaches that session even if the stanza, such as
+     * a subscription, is sent from the bare JID.
+     */
     Stanza asSent() {
         return source instanceof ClientSession session ? stanza.withFrom(session.address()) : stanza;
     }

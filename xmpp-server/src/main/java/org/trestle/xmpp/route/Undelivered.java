@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** What becomes of stanzas that a session has not acknowledged until its end (XEP-0198 5). */
+/** The rules for stanzas that a session had not acknowledged when it ended (XEP-0198 5). */
 final class Undelivered {
     private static final String DELAY = "urn:xmpp:delay";
 
@@ -31,7 +31,7 @@ final class Undelivered {
         this.meters = meters;
     }
 
-    /** Who asked something learns that there is no answer; presence was for the session that is gone. */
+    /** Bounces an IQ request, and drops presence, which was meant only for the ended session. */
     void other(Stanza stanza) {
         if (stanza instanceof Iq) {
             bounces.bounce(stanza, Bounces.SERVICE_UNAVAILABLE);
@@ -41,8 +41,9 @@ final class Undelivered {
     }
 
     /**
-     * Whether another resource of the account has the message, so that sending it on would show it twice: what was for the
-     * account went to all of the highest priority, what was for one resource was copied to those who want copies.
+     * Returns whether another resource of the account has received the message, so that rerouting would show it twice.
+     * A message to the bare JID went to all resources with the highest priority, and a message to one resource was
+     * copied to those with carbons enabled.
      *
      * @param position see {@link org.trestle.xmpp.session.Switchboard#undelivered}
      */
@@ -70,7 +71,7 @@ final class Undelivered {
         return false;
     }
 
-    /** XEP-0203: says since when it is on its way, unless it says so already. */
+    /** Adds a delay stamp (XEP-0203), unless the message already has one. */
     Message delayed(Message message, Instant at) {
         Jid to = message.to();
         if (to == null || message.isError() || message.child("delay", DELAY) != null) {

@@ -13,18 +13,18 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.xmpp.session.SessionMemory;
 
 /**
- * What is for a session between two nodes: the first was lost, and its client has not come to another one yet. Each event loop keeps
- * what it would have sent, and goes on in the same order, so that nothing is lost or overtaken. A moment later the heir of the lost
- * node takes the session, and then everything that waits.
+ * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop keeps the
+ * stanzas that it would have sent and later releases them in the same order, so none is lost or overtaken. If the
+ * client does not resume soon, the standby adopts the session and receives the buffered stanzas.
  */
 final class Waiting implements Directory.Listener {
-    /** Bytes that one event loop keeps. */
+    /** The buffer limit of one event loop. */
     private static final long MOST = 16 << 20;
 
-    /** Bytes that one event loop keeps for one session. */
+    /** The buffer limit of one event loop for one session. */
     private static final long MAX_SESSION_BYTES = 8 << 20;
 
-    /** Says where a stanza goes now. */
+    /** Receives the stanzas that are released from the buffer. */
     interface Then {
         void deliver(Binding to, Recipient recipient, Transit transit);
 
@@ -39,7 +39,7 @@ final class Waiting implements Directory.Listener {
         long bytes;
     }
 
-    /** Of one event loop, and changed only there. */
+    /** The buffers of one event loop, which only that loop modifies. */
     private static final class Lane {
         final Map<String, HeldQueue> bySession = new ConcurrentHashMap<>();
         long bytes;
@@ -52,7 +52,7 @@ final class Waiting implements Directory.Listener {
     private final Then then;
     private final Map<EventExecutor, Lane> lanes = new ConcurrentHashMap<>();
 
-    /** {@code isComing}: whether a session is about to be on this node. */
+    /** @param isComing whether a session is migrating to this node */
     Waiting(Directory directory, NodeBus bus, SessionMemory memory, Predicate<String> isComing, Then then) {
         this.memory = memory;
         this.directory = directory;
@@ -62,13 +62,14 @@ final class Waiting implements Directory.Listener {
     }
 
     /**
-     * Keeps a stanza for a session that waits; false when it can be delivered now, behind all that was kept for it here.
+     * Buffers a stanza for a session that is failing over. Returns false if the stanza can be delivered now, after
+     * releasing any earlier ones, or if there is no room.
      *
-     * @param missing whether the session should be on this node and is not
+     * @param missing whether the directory places the session on this node although it is not registered
      */
     boolean keeps(Binding to, Recipient recipient, Transit transit, boolean missing) {
         if (bus.owes()) {
-            bus.giveBackNow(); // older ones, which have to be first
+            bus.giveBackNow(); // The stanzas that the bus returns are older and must come first.
         }
         boolean waits = to.waiting() || (missing && isComing.test(to.session()));
         if (!waits && lanes.isEmpty()) {
@@ -89,7 +90,7 @@ final class Waiting implements Directory.Listener {
             return false;
         }
         if (held == null || !held.bySession.containsKey(to.session())) {
-            bus.giveBackNow(); // older ones, which have to be first
+            bus.giveBackNow(); // The stanzas that the bus returns are older and must come first.
         }
         Lane lane = lanes.getOrDefault(loop, new Lane());
         HeldQueue queue = lane.bySession.getOrDefault(to.session(), new HeldQueue());
@@ -110,13 +111,16 @@ final class Waiting implements Directory.Listener {
         return true;
     }
 
-    /** What was read of the directory a moment ago may have changed before there was something to release. */
+    /**
+     * Rereads the directory, because the session may have moved before the queue existed, in which case no event would
+     * release it.
+     */
     private boolean stillWaits(Binding read) {
         Binding now = directory.binding(read.account(), read.resource());
         return now != null && now.session().equals(read.session()) && (now.waiting() || isComing.test(read.session()));
     }
 
-    /** On that loop. */
+    /** Releases the stanzas for a session. Must be called on {@code loop}. */
     private void release(EventExecutor loop, Binding of) {
         Lane lane = lanes.get(loop);
         HeldQueue held = lane == null ? null : lane.bySession.remove(of.session());
@@ -124,7 +128,7 @@ final class Waiting implements Directory.Listener {
             return;
         }
         if (lane.bySession.isEmpty()) {
-            lanes.remove(loop); // while nobody waits, nobody asks
+            lanes.remove(loop); // An empty map keeps the fast path for ordinary deliveries.
         }
         lane.bytes -= held.bytes;
         memory.routing().release(held.bytes);
@@ -150,7 +154,7 @@ final class Waiting implements Directory.Listener {
         });
     }
 
-    /** The session is here: what waited because it was coming goes on. Any thread. */
+    /** Releases the stanzas for a migrating session that is now registered here. Thread-safe. */
     void arrived(Binding here) {
         releaseAll(here);
     }

@@ -1,7 +1,7 @@
 /**
- * Where a stanza goes: the rules of RFC 6121 section 8 over the session directory, frames of the node bus, bounces, and
- * who is told when a session ended. Decides by addresses only and never parses a payload. Imports session and below, and
- * cluster.api.
+ * Stanza routing: the rules of RFC 6121 section 8 applied to the session directory, the frames on the node bus,
+ * bounces, and unavailable presence for ended sessions. Decisions depend on addresses, not on payloads. This package
+ * imports session, the packages below it, and cluster.api.
  */
 @NullMarked
 package org.trestle.xmpp.route;

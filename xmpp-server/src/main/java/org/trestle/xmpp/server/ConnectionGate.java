@@ -19,7 +19,7 @@ import org.trestle.xmpp.stream.WebStreams;
 final class ConnectionGate {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The listeners, of which the lists may still grow. */
+    /** The listeners. More may be added to the lists later. */
     record Listeners(List<StreamServer> clients, List<StreamServer> components, WebStreams web) {}
 
     private final Cluster cluster;

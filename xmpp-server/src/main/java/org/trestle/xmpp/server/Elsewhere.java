@@ -2,12 +2,18 @@ package org.trestle.xmpp.server;
 
 import java.util.List;
 
-/** The nodes that take those who leave this one, each as host and port; they change. Any thread. */
+/**
+ * The addresses, as host and port, of the nodes to which a draining node redirects its peers. They can change over
+ * time. Thread-safe.
+ */
 public interface Elsewhere {
 
-    /** Where clients connect who have come to this port here; empty while no other node takes them. */
+    /**
+     * Returns the addresses for clients that connected to this local port. The list is empty while no other node
+     * accepts clients.
+     */
     List<String> forClients(int port);
 
-    /** Where components connect. */
+    /** Returns the addresses for components. */
     List<String> forComponents();
 }

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.xmpp.feature.FeatureInfo;
 
-/** What this server implements, as a document for people: {@code docs/xeps.md}. */
+/** Generates the manual's table of supported specifications. */
 final class FeatureTable {
 
     private FeatureTable() {}
 
-    /** Markdown; ordered by number, each document once. */
+    /** Returns the table as Markdown, sorted by number and without duplicates. */
     static String of(List<FeatureInfo> features) {
         StringBuilder text = new StringBuilder("""
                 # What this server implements

@@ -40,8 +40,8 @@ import org.trestle.xmpp.feature.time.TimeFeature;
 import org.trestle.xmpp.feature.version.VersionFeature;
 
 /**
- * What this server can do: one line a feature. Without its line and its package the server still builds. After a change here
- * {@code docs/xeps.md} is written anew; the test of this class says how.
+ * The list of all features, one line each. The server still builds if a feature's line and package are removed. After a
+ * change, regenerate the table of supported specifications as this class's test describes.
  */
 public final class Features {
 
@@ -78,7 +78,7 @@ public final class Features {
                 new JitsiFeature(rooms, jitsi()));
     }
 
-    /** The services beside the rooms of Jitsi Meet; what is installed later adds to the rules of meetings behind the others. */
+    /** Returns the services that accompany Jitsi Meet rooms. Their meeting rules apply in this order. */
     private static List<JitsiService> jitsi() {
         RoomMetadata metadata = new RoomMetadata();
         Breakout breakout = new Breakout();
@@ -94,7 +94,7 @@ public final class Features {
                 breakout);
     }
 
-    /** What streams do themselves, before and below all features. */
+    /** Returns the specifications that the stream layer implements without a feature. */
     static List<FeatureInfo> ofStreams() {
         return List.of(
                 new FeatureInfo("RFC 6120", "XMPP: Core", "2011-03", FeatureInfo.State.PARTIAL, "0.1"),

@@ -16,17 +16,17 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Ends the accounts of guests on time. The leader removes them at once; the others, a moment later, what a leader that was
- * lost or does not run XMPP has left. Their sessions end because their accounts are gone, on every node. A guest whose time
- * passed while no node ran goes when the first one serves again, and cannot log in before.
+ * Deletes guest accounts when they expire, which ends their sessions on every node. The leader deletes them
+ * immediately. The other nodes do so after a delay, in case the leader has failed or does not run XMPP. A guest that
+ * expired while the cluster was down cannot log in, and is deleted when a node serves again.
  */
 final class GuestExpiry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GuestExpiry.class);
 
-    /** How long the others wait for the leader. */
+    /** How long the other nodes wait for the leader. */
     static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** How often the leader looks for rows of accounts that were written while these went. */
+    /** How often the leader removes orphaned rows, which were written while their account was being deleted. */
     static final Duration SWEEP = Duration.ofMinutes(10);
 
     private final Cluster cluster;
@@ -50,7 +50,7 @@ final class GuestExpiry implements AutoCloseable {
         this.gauge = Gauge.builder("xmpp.guests", guests, Guests::size).register(registry);
     }
 
-    /** Called about once a second; looks at the next guest only. */
+    /** Called about once a second. It checks only the guest that expires next. */
     void tick() {
         ended();
         if (timers.nanos() - swept >= SWEEP.toNanos()) {
@@ -59,7 +59,7 @@ final class GuestExpiry implements AutoCloseable {
         }
     }
 
-    /** Away from the event loops, for it looks at every row. */
+    /** Runs outside the event loops, because it scans every row. */
     private void sweep() {
         if (cluster.serving() && cluster.status().role() == Role.LEADER && sweeping.compareAndSet(false, true)) {
             CompletableFuture.supplyAsync(guests::sweep)
@@ -67,7 +67,7 @@ final class GuestExpiry implements AutoCloseable {
                     .whenComplete((rows, failed) -> {
                         sweeping.set(false);
                         if (failed == null && rows > 0) {
-                            LOG.debug("{} rows of accounts that are gone were removed", rows);
+                            LOG.debug("removed {} orphaned rows of deleted accounts", rows);
                         }
                     });
         }
@@ -85,7 +85,7 @@ final class GuestExpiry implements AutoCloseable {
         }
         if (!now.isBefore(next.plus(PATIENCE)) || cluster.status().role() == Role.LEADER) {
             monitor.watch(guests.removeEnded(now)).whenComplete((count, failed) -> {
-                // What fails now is tried again at the next tick.
+                // A failure is retried at the next tick.
                 if (failed == null) {
                     removed.increment(count);
                 }

@@ -8,7 +8,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 
-/** Counts the sessions of this node whose people have an account for a time only, or none. */
+/** Counts the sessions of guests and anonymous users on this node. */
 final class GuestSessions implements AutoCloseable {
     private final Set<String> sessions = ConcurrentHashMap.newKeySet();
     private final Subscription subscription;

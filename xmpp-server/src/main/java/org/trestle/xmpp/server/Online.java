@@ -9,27 +9,27 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 
 /**
- * A session of a user, or a connection of a call bridge, on this node.
+ * Describes a client session or a call bridge connection on this node.
  *
- * @param jid the full Jid, or the component's domain
- * @param role what it is to those who write to that address
- * @param address the peer's, without its port
- * @param since when the session or connection began; an old session may have a new connection
+ * @param jid the full JID, or the component's domain
+ * @param role the state of the session or connection
+ * @param address the peer's address, without its port
+ * @param since when the session or connection began; a resumed session is older than its connection
  */
 public record Online(String jid, Role role, String address, boolean secured, Instant since) {
 
-    /** What an entry is to others. */
+    /** The state of a session or connection. */
     public enum Role {
         SESSION,
-        /** A session that has lost its connection and waits for another one. */
+        /** A session that has lost its connection and is waiting to be resumed. */
         AWAY,
-        /** The connection that gets what is sent to the call bridge. */
+        /** The connection that receives the call bridge's stanzas. */
         ACTIVE,
         /** A connection that takes over when the active one is lost. */
         STAND_BY
     }
 
-    /** As the directory knows it; false for what has no entry yet, or no longer. */
+    /** Returns whether the endpoint currently has a directory entry. */
     static boolean isKnown(Endpoint endpoint, Directory directory) {
         if (endpoint instanceof ClientSession session) {
             FullJid jid = session.address();

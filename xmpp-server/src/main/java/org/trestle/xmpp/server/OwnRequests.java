@@ -16,17 +16,17 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What this server asks components in its own name. An answer comes to the node that the component is connected to, so only
- * components of this node can be asked. Any thread.
+ * Sends the server's own IQ requests to components and matches the responses. A response arrives at the node to which
+ * the component is connected, so only local components can be queried. Thread-safe.
  */
 final class OwnRequests {
-    /** What the ids of these requests begin with. */
+    /** The prefix of the IDs of these requests. */
     static final String PREFIX = "ask";
 
-    /** How long a component may think. */
+    /** How long a component has to respond. */
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** Requests that wait for their answers at one time. */
+    /** The maximum number of outstanding requests. */
     static final int MOST = 1000;
 
     private record Waiting(Jid asked, CompletableFuture<Iq> answer) {}
@@ -41,7 +41,10 @@ final class OwnRequests {
         this.timers = timers;
     }
 
-    /** Fails when nothing is answered in time, or when too many requests wait already. An error is an answer, too. */
+    /**
+     * Sends a request and completes with its result or error stanza. Fails on a timeout, or if too many requests are
+     * outstanding.
+     */
     CompletionStage<Iq> ask(DomainJid component, Element content) {
         if (waiting.size() >= MOST) {
             return CompletableFuture.failedFuture(
@@ -65,7 +68,7 @@ final class OwnRequests {
         });
     }
 
-    /** Takes an answer, when it comes from whom was asked. */
+    /** Completes the matching request, if the response is from the component that was queried. */
     void answered(Iq iq) {
         Waiting asked = waiting.get(iq.id());
         if (asked != null && asked.asked.equals(iq.from())) {

@@ -47,20 +47,23 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.LoginWatch;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Everything of the server above its streams. Built on any thread; {@link #close} is called once. */
+/**
+ * Builds and owns the parts of the server above the stream layer. It can be built on any thread, and {@link #close} is
+ * called once.
+ */
 final class ServerCore {
-    /** How often endpoints are looked after. */
+    /** The interval of the periodic checks of endpoints. */
     static final Duration TICK = Duration.ofSeconds(1);
 
-    /** What streams are told when the node has lost its cluster. */
+    /** The stream error text when the node has lost its quorum. */
     static final String NO_CLUSTER = "this node has lost its cluster; connect to another node";
 
     /**
-     * What a server is made of.
+     * The dependencies of a server.
      *
-     * @param domains of the configuration, beside those of the cluster
-     * @param services outside of XMPP
-     * @param logins who is told of logins
+     * @param domains the configured domains, in addition to those in the replicated state
+     * @param services the external services (XEP-0215)
+     * @param logins the listener for logins
      */
     record Parts(
             Cluster cluster,
@@ -75,7 +78,7 @@ final class ServerCore {
             ExternalServices services,
             LoginWatch logins) {
 
-        /** Without services outside of XMPP, and with nobody who wants to know of logins. */
+        /** Uses no external services and no login listener. */
         Parts(
                 Cluster cluster,
                 SaslMechanisms mechanisms,
@@ -195,7 +198,7 @@ final class ServerCore {
         tick();
     }
 
-    /** For the features, which are installed before the router is made and send when it is. */
+    /** Gives the features access to the router, which is created after they are installed. */
     private final class ToRouter implements Switchboard {
         @Override
         public void route(Stanza stanza, @Nullable Source source) {
@@ -218,7 +221,7 @@ final class ServerCore {
         }
     }
 
-    /** RFC 6120 4.9.3.6. */
+    /** Closes the streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
     private void gone(String domain) {
         StreamError error =
                 StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is served no longer");
@@ -280,7 +283,7 @@ final class ServerCore {
                 .toList();
     }
 
-    /** Who has an address on this node now. */
+    /** Returns the endpoints of this node that have a directory entry. */
     Stream<Online> online() {
         return endpoints.all().stream()
                 .filter(endpoint -> Online.isKnown(endpoint, directory))
@@ -296,9 +299,10 @@ final class ServerCore {
     }
 
     /**
-     * Ends all streams, and takes no more.
+     * Ends all streams and accepts no new ones.
      *
-     * @param withNode whether this node stops: sessions that can be resumed lose only their connections, and go on with another one
+     * @param withNode whether the node is stopping; resumable sessions then lose only their connections and continue on
+     *     another node
      */
     void close(String text, boolean withNode) {
         open = false;
@@ -320,16 +324,16 @@ final class ServerCore {
         domains.close();
     }
 
-    /** Completes when the addresses of the streams that have ended are given back. */
+    /** Completes when the pending removals of directory entries have succeeded or failed. */
     CompletionStage<Void> settled() {
         return unbinds.settled();
     }
 
-    /** Hears no more of the cluster; after the streams have gone. */
+    /** Stops listening to the cluster. Called after all streams have closed. */
     void closeRouter(boolean withNode) {
-        router.close(); // first: what comes back now needs the features
+        router.close(); // The router closes first, because returned stanzas need the features.
         if (!withNode) {
-            heir.close(); // else it is told to the end what still comes for sessions
+            heir.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
         }
         features.close();
         guests.close();

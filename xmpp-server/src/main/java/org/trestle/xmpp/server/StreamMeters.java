@@ -13,7 +13,7 @@ import org.trestle.net.Admission;
 import org.trestle.xmpp.stream.Entrance;
 import org.trestle.xmpp.stream.StreamCounters;
 
-/** What has happened on the ports of streams; a port's numbers are those of all its addresses. Any thread. */
+/** Registers the stream metrics of each port, summed over all addresses of that port. Thread-safe. */
 final class StreamMeters implements AutoCloseable {
     private final MeterRegistry registry;
     private final List<Meter> meters = new CopyOnWriteArrayList<>();

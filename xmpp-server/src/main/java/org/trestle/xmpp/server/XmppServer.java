@@ -42,7 +42,7 @@ import org.trestle.xmpp.xml.Element;
  * The XMPP server of a node. It refuses connections while the node is fenced or draining; see {@link ConnectionGate}.
  */
 public final class XmppServer {
-    /** How long {@link #close} waits for peers to end their streams and for the cluster to take back their addresses. */
+    /** How long {@link #close} waits for peers to end their streams and for their directory entries to be removed. */
     public static final Duration CLOSING = Duration.ofSeconds(5);
 
     /** The longest that {@link #handOver} takes. */
@@ -57,10 +57,10 @@ public final class XmppServer {
     private final ServerCore core;
     private final List<StreamServer> clients = new CopyOnWriteArrayList<>();
     private final List<StreamServer> components = new CopyOnWriteArrayList<>();
-    // Clients that have come to a port which this server shares with others.
+    // Serves the clients that connect to a port shared with other protocols.
     private final StreamServer adopted;
     private final WebStreams web;
-    // Those that read this server: it takes them along when it closes, so that the next one has its own.
+    // The meters that refer to this server. They are removed on close, so that the next server can register its own.
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
     private final ConnectionGate gate;
@@ -98,9 +98,10 @@ public final class XmppServer {
     /**
      * Builds the server and opens its ports.
      *
-     * @param loops for streams; see {@link org.trestle.net.Transports#group}
-     * @param timers for what is done about once a second; must be quick to return
-     * @return fails with {@link IOException}, in words for the operator, when a port cannot be opened; nothing is open then
+     * @param loops the event loops for streams; see {@link org.trestle.net.Transports#group}
+     * @param timers runs the periodic tasks, and must not block
+     * @return fails with an {@link IOException} worded for the operator if a port cannot be opened; no port stays open
+     *     in that case
      */
     public static CompletionStage<XmppServer> open(
             XmppSettings settings,
@@ -166,7 +167,7 @@ public final class XmppServer {
         CompletionStage<Void> open(InetSocketAddress address);
     }
 
-    /** One after the other, so that what went wrong first is what is told. */
+    /** Opens the ports one at a time, so that the first failure is the one reported. */
     private static CompletionStage<Void> each(List<InetSocketAddress> addresses, String whom, Opening opening) {
         CompletionStage<Void> all = CompletableFuture.completedFuture(null);
         for (InetSocketAddress address : addresses) {
@@ -194,7 +195,7 @@ public final class XmppServer {
                         Failures.cause(failed)));
     }
 
-    /** An IPv6 address in brackets (RFC 5952 6), so that the port is no part of it. */
+    /** Formats an address, with brackets around an IPv6 address to separate it from the port (RFC 5952 6). */
     private static String words(InetSocketAddress address) {
         String host = address.getHostString();
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
@@ -213,10 +214,10 @@ public final class XmppServer {
     }
 
     /**
-     * Serves a client whose connection another port has accepted, under limits of its own, which are those of one port:
-     * {@link StreamServer#adopt}. Call this on the connection's loop, which is one of this server's.
+     * Serves a client whose connection was accepted on another port. These connections share the limits of one port;
+     * see {@link StreamServer#adopt}. Must be called on the connection's event loop, which must belong to this server.
      *
-     * @param peer the address that counts as the client's
+     * @param peer the address to treat as the client's
      * @return false if this node accepts no clients; the caller then closes the connection
      */
     public boolean adopt(Channel channel, InetSocketAddress peer) {
@@ -237,7 +238,7 @@ public final class XmppServer {
         return gate.update();
     }
 
-    /** For clients that come by HTTP. */
+    /** Returns the handler of WebSocket and BOSH clients. */
     public WebStreams web() {
         return web;
     }
@@ -269,48 +270,51 @@ public final class XmppServer {
         return core.evacuation().handOverForShutdown();
     }
 
-    /** What is left of streams. Any thread. */
+    /** Returns what still depends on this node. Thread-safe. */
     public Remaining remaining() {
         return core.remaining();
     }
 
-    /** Who has an address on this node now, in no order. Any thread. */
+    /** Returns the sessions and component connections of this node, in no particular order. Thread-safe. */
     public Stream<Online> online() {
         return core.online();
     }
 
-    /** The components whose active connection is on this node. Any thread. */
+    /** Returns the components whose active connection is on this node. Thread-safe. */
     public List<DomainJid> callBridges() {
         return core.activeHere();
     }
 
     /**
-     * Asks a component of this node in the name of the domain above it; an error is an answer, too. Fails when there is none in
-     * time. Any thread.
+     * Sends an IQ request to a local component from its parent domain, and completes with the result or error stanza.
+     * Fails on a timeout. Thread-safe.
      */
     public CompletionStage<Iq> ask(DomainJid component, Element content) {
         return core.requests().ask(component, content);
     }
 
-    /** Where it listens for clients. */
+    /** Returns the addresses of the client ports. */
     List<InetSocketAddress> clients() {
         return clients.stream().map(StreamServer::address).toList();
     }
 
-    /** Where it listens for components. */
+    /** Returns the addresses of the component ports. */
     List<InetSocketAddress> components() {
         return components.stream().map(StreamServer::address).toList();
     }
 
     /**
-     * Closes the ports, ends all streams with {@code system-shutdown} and gives their addresses back; completes when all is
-     * done, or after {@link #CLOSING}. Calling it again does no harm.
+     * Closes the ports, ends all streams with {@code system-shutdown} and removes their directory entries. Completes
+     * when that is done, or after {@link #CLOSING}. It is idempotent.
      */
     public CompletionStage<Void> close() {
         return close(false);
     }
 
-    /** Closes it because the node stops: sessions that can be resumed lose their connections, and go on with another node. */
+    /**
+     * Closes the server because the node is stopping. Resumable sessions lose only their connections and continue on
+     * another node.
+     */
     public CompletionStage<Void> closeWithNode() {
         return close(true);
     }

@@ -13,17 +13,17 @@ import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.LoginWatch;
 
 /**
- * How the XMPP server of a node is run.
+ * The settings of a node's XMPP server.
  *
- * @param clients where to listen for clients; port 0 chooses one
- * @param components where to listen for components; port 0 chooses one
- * @param clientTls asked anew for each connection, so that a new certificate needs no restart
- * @param componentTls likewise
- * @param domains local domains of the configuration, beside those of the cluster
- * @param limits what one session or component may use
- * @param services outside of XMPP, such as relays for media (XEP-0215)
- * @param logins who is told of logins
- * @param version of this program, as it is told to those who ask (XEP-0092)
+ * @param clients the addresses to listen on for clients; port 0 selects a free port
+ * @param components the addresses to listen on for components; port 0 selects a free port
+ * @param clientTls called for each client connection, so that a new certificate needs no restart
+ * @param componentTls the same for component connections
+ * @param domains the configured domains, in addition to those in the replicated state
+ * @param limits the limits of one session or component
+ * @param services the external services, such as TURN relays (XEP-0215)
+ * @param logins the listener for logins
+ * @param version the software version that is reported to clients (XEP-0092)
  */
 public record XmppSettings(
         List<InetSocketAddress> clients,
@@ -38,7 +38,7 @@ public record XmppSettings(
         LoginWatch logins,
         String version) {
 
-    /** Without services outside of XMPP, and with nobody who wants to know of logins. */
+    /** Uses no external services and no login listener. */
     public XmppSettings(
             List<InetSocketAddress> clients,
             List<InetSocketAddress> components,
