@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 /** A node that may open no more files keeps serving those it has, says so, does not spin, and goes on when it can. */
 @Timeout(600)
 final class DescriptorsIT {
-    private static final String EXHAUSTED = "no connection can be taken on .*:%d:";
-    private static final String TAKEN_AGAIN = "connections are taken again on .*:%d$";
+    private static final String EXHAUSTED = "cannot accept connections on .*:%d:";
+    private static final String TAKEN_AGAIN = "accepting connections again on .*:%d$";
 
     /** What the node may open; when nobody is connected it needs less than half of that. */
     private static final int LIMIT = 500;

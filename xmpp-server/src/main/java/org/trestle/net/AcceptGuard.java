@@ -11,15 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches over the taking of connections on one port. When the process has no file descriptor left, each attempt fails at
- * once and would be made again at once; so the port rests, longer each time, while the connections that are open are served.
- * It says so once, and once more when it is over.
+ * Handles accept failures on one port. When the process has no file descriptors left, every accept fails immediately
+ * and would be retried in a busy loop. The port therefore backs off exponentially while the open connections are still
+ * served. The failure and the recovery are each logged once.
  */
 public final class AcceptGuard extends ChannelInboundHandlerAdapter {
-    /** The first rest; each further one is twice as long. */
+    /** The initial backoff, which doubles after each failure. */
     static final Duration SHORTEST_REST = Duration.ofMillis(50);
 
-    /** No rest is longer, so that a port is back soon after descriptors are. */
+    /** The maximum backoff, which lets the port recover soon after descriptors become available. */
     static final Duration LONGEST_REST = Duration.ofSeconds(2);
 
     /** Connections that the kernel keeps until they are accepted. Beyond this it drops packets, and clients wait for seconds. */
@@ -51,7 +51,7 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
         if (failing) {
             failing = false;
             rest = SHORTEST_REST;
-            LOG.info("connections are taken again on {}", context.channel().localAddress());
+            LOG.info("accepting connections again on {}", context.channel().localAddress());
         }
         context.fireChannelRead(connection);
     }
@@ -66,8 +66,8 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
         if (!failing) {
             failing = true;
             LOG.warn(
-                    "no connection can be taken on {}: {}; those that are open are served. If these are too many open files,"
-                            + " raise the limit of the process (LimitNOFILE, ulimit -n)",
+                    "cannot accept connections on {}: {}; open connections are still served. If there "
+                            + "are too many open files, raise the limit of the process (LimitNOFILE, ulimit -n)",
                     context.channel().localAddress(),
                     cause.getMessage());
         }

@@ -8,8 +8,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Asks for certificates of some authorities, and takes any that comes: TLS proves that the client has the key, and SASL
- * decides later whether the certificate is worth anything. A client that sends another one logs in with its password.
+ * Requests a client certificate from certain CAs, but accepts any certificate. TLS proves that the client has the key,
+ * and SASL later decides whether the certificate is trusted. A client with an untrusted certificate can still log in
+ * with its password.
  */
 final class AskedForOnly extends X509ExtendedTrustManager {
     private final List<X509Certificate> authorities;
@@ -48,6 +49,6 @@ final class AskedForOnly extends X509ExtendedTrustManager {
     }
 
     private static CertificateException noServer() {
-        return new CertificateException("this is for clients only");
+        return new CertificateException("this trust manager checks only client certificates");
     }
 }

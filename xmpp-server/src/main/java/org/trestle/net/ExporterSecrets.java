@@ -14,8 +14,9 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secrets from which connections over BoringSSL export keys. Its library for Java has no call for that, but tells them to whoever
- * keeps a log of keys: this keeps them in memory, from the handshake until its end is noticed. Any thread.
+ * Captures the TLS exporter secrets of BoringSSL connections. The Java binding has no API for exporting keying
+ * material, but it passes the secrets to a key log callback. This class keeps each secret in memory until the end of
+ * its handshake is handled. Thread-safe.
  */
 public final class ExporterSecrets implements KeyLogCallback {
     private static final ExporterSecrets ALL = new ExporterSecrets();
@@ -24,10 +25,10 @@ public final class ExporterSecrets implements KeyLogCallback {
 
     private static final String LABEL = "EXPORTER_SECRET ";
 
-    /** Handshakes that fail leave one behind; this is far more than are under way at once. */
+    /** Failed handshakes leave their secrets behind. This limit is far above the number of concurrent handshakes. */
     private static final int MOST = 4096;
 
-    /** By the address of the connection. */
+    /** The secrets by the native address of their connection. */
     private final Map<Long, byte[]> fresh = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -39,7 +40,7 @@ public final class ExporterSecrets implements KeyLogCallback {
 
     private ExporterSecrets() {}
 
-    /** From now on {@link #take} knows the connections of this context, when they are over BoringSSL. */
+    /** Captures the secrets of this context's connections for {@link #take}, if the context uses BoringSSL. */
     public static SslContext follow(SslContext context) {
         if (CONTEXT != null && context instanceof ReferenceCountedOpenSslContext) {
             try {
@@ -51,7 +52,10 @@ public final class ExporterSecrets implements KeyLogCallback {
         return context;
     }
 
-    /** What the library wants is the address of its own context; that of BoringSSL, which can be asked for, would end the process. */
+    /**
+     * Finds the field with the address of the binding's own context. Passing the publicly available BoringSSL address
+     * would crash the JVM.
+     */
     private static @Nullable Field context() {
         try {
             Field field = ReferenceCountedOpenSslContext.class.getDeclaredField("ctx");
@@ -62,7 +66,10 @@ public final class ExporterSecrets implements KeyLogCallback {
         }
     }
 
-    /** The secret of a connection whose handshake has just ended, once; null when it has none. */
+    /**
+     * Removes and returns the secret of a connection whose handshake has just completed, or returns null if there is
+     * none.
+     */
     public static byte @Nullable [] take(SSLEngine engine) {
         return engine instanceof ReferenceCountedOpenSslEngine boring ? ALL.take(boring.sslPointer()) : null;
     }
@@ -73,7 +80,7 @@ public final class ExporterSecrets implements KeyLogCallback {
         }
     }
 
-    /** A label, the random number of the client, and the secret, in hexadecimal digits. */
+    /** A key log line consists of a label, the client random and the secret; the last two are hexadecimal. */
     @Override
     public void handle(long connection, byte[] line) {
         if (line.length > LABEL.length() && line[0] == LABEL.charAt(0)) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostNames {
     private HostNames() {}
 
-    /** DNS names and addresses: what a client compares with the host that it connects to. */
+    /** Returns the DNS names and IP addresses, which a client compares with the host that it connects to. */
     public static List<String> of(X509Certificate certificate) {
         return names(certificate).stream()
                 .filter(name -> name.getTagNo() == GeneralName.dNSName || name.getTagNo() == GeneralName.iPAddress)
@@ -31,12 +31,12 @@ public final class HostNames {
                 .toList();
     }
 
-    /** All names, each other kind with what it is: {@code email:…}. */
+    /** Returns all names. Names of other types have a prefix, such as {@code email:}. */
     public static List<String> all(X509Certificate certificate) {
         return names(certificate).stream().map(HostNames::text).toList();
     }
 
-    /** All names that a request asks for, likewise. */
+    /** Returns all names in a certificate request, in the same format. */
     public static List<String> all(PKCS10CertificationRequest request) {
         return names(request.getRequestedExtensions()).stream()
                 .map(HostNames::text)
@@ -80,10 +80,10 @@ public final class HostNames {
     }
 
     /**
-     * Whether a certificate is for this host (RFC 9525 6.3): one of its names is the same, or has a first label {@code *} for
-     * the host's first.
+     * Whether a certificate is valid for this host (RFC 9525 6.3), by an exact match or by a wildcard for the first
+     * label.
      *
-     * @param name a DNS name, or an address
+     * @param name a DNS name or an IP address
      */
     public static boolean covers(X509Certificate certificate, String name) {
         String host = ascii(name);
@@ -93,7 +93,7 @@ public final class HostNames {
         return of(certificate).stream().anyMatch(each -> each.equalsIgnoreCase(host) || each.equalsIgnoreCase(any));
     }
 
-    /** A domain as it stands in certificates and handshakes. */
+    /** Converts a domain to the ASCII form that certificates and handshakes use. */
     public static String ascii(String domain) {
         try {
             return IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED).toLowerCase(Locale.ROOT);

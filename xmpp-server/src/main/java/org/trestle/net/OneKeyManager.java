@@ -7,7 +7,7 @@ import javax.net.ssl.KeyManagerFactorySpi;
 import javax.net.ssl.ManagerFactoryParameters;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** A key manager in the shape of a factory. */
+/** A key manager factory that always returns the same key manager. */
 final class OneKeyManager extends KeyManagerFactory {
 
     OneKeyManager(X509ExtendedKeyManager keys) {

@@ -6,8 +6,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one port speaks TLS: as the node is told to, but by the JDK while one of its keys is of a kind that BoringSSL does not
- * serve with. Few nodes have one, and the JDK's part takes longer to make than all others, so it is made when it is needed.
+ * Supplies the TLS context of one port. It uses the configured provider, but falls back to the JDK while any key has a
+ * type that BoringSSL does not support. The JDK context is created lazily, because it is slow to create and few nodes
+ * need it.
  */
 public final class PortTls implements Supplier<SslContext> {
     private final ServerKeys keys;
@@ -15,7 +16,7 @@ public final class PortTls implements Supplier<SslContext> {
     private final SslContext usual;
     private volatile @Nullable SslContext others;
 
-    /** Makes the context of one kind of TLS. */
+    /** Creates the context for a provider. */
     @FunctionalInterface
     public interface Maker {
         SslContext context(ServerTls.Provider provider) throws SSLException;
@@ -30,7 +31,7 @@ public final class PortTls implements Supplier<SslContext> {
         }
     }
 
-    /** For the connection that begins now. Two threads that ask first may make one each; either serves. */
+    /** Returns the context for a new connection. Two threads may race to create the JDK context, which is harmless. */
     @Override
     public SslContext get() {
         if (!keys.beyondBoringSsl()) {
@@ -41,7 +42,8 @@ public final class PortTls implements Supplier<SslContext> {
             try {
                 made = maker.context(ServerTls.Provider.JDK);
             } catch (SSLException unusable) {
-                throw new IllegalStateException("this Java cannot speak TLS: " + unusable.getMessage(), unusable);
+                throw new IllegalStateException(
+                        "cannot initialize the JDK's TLS provider: " + unusable.getMessage(), unusable);
             }
             others = made;
         }

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node shows clients and components in TLS.
+ * The key and certificate chain that a node presents to clients and components.
  *
- * @param chain the node's certificate, then those between it and its root
- * @param keyFile how the operator names the key's file; likewise the others
- * @param open whether the issuer of the chain's last certificate was not in the files, not even as a root
+ * @param chain the node's certificate, followed by the intermediate certificates
+ * @param keyFile the name of the key file as the operator gave it; the same applies to the other file names
+ * @param open whether the issuer of the last certificate is missing from the files, even as a root
  */
 public record ServerIdentity(
         PrivateKey key,
@@ -24,7 +24,7 @@ public record ServerIdentity(
         chain = List.copyOf(chain);
     }
 
-    /** One with a complete chain. */
+    /** Creates an identity with a complete chain. */
     public ServerIdentity(
             PrivateKey key,
             List<X509Certificate> chain,
@@ -34,12 +34,12 @@ public record ServerIdentity(
         this(key, chain, keyFile, certificateFile, bundleFile, false);
     }
 
-    /** The certificate that is the node's own. */
+    /** Returns the node's own certificate. */
     public X509Certificate certificate() {
         return chain.get(0);
     }
 
-    /** Whether the certificate is for this host: {@link HostNames#covers}. */
+    /** Whether the certificate is valid for this host. See {@link HostNames#covers}. */
     public boolean covers(String host) {
         return HostNames.covers(certificate(), host);
     }

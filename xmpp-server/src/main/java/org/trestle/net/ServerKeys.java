@@ -18,9 +18,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates that TLS chooses from: by the server name that the client asks for (RFC 6066 3), else by the domain that
- * its stream header named before (the peer of the engine), else the node's own. They are replaced while the node runs;
- * handshakes that have begun end with what they began with.
+ * Selects the certificate for a handshake: by the SNI name (RFC 6066 3), or else by the domain in the stream header
+ * before STARTTLS (the engine's peer host), or else the node's own. Certificates can be replaced at runtime, and
+ * handshakes in progress keep the previous ones.
  */
 public final class ServerKeys extends X509ExtendedKeyManager {
     private static final String OWN = "";
@@ -29,7 +29,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     private volatile Generation present;
     private volatile Generation former;
 
-    /** The identities of one moment, the node's own under the empty name. */
+    /** A snapshot of the identities. The node's own identity has the empty name. */
     private record Generation(int number, Map<String, ServerIdentity> identities, boolean unusual) {
 
         static Generation of(int number, Map<String, ServerIdentity> identities) {
@@ -47,7 +47,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         former = present;
     }
 
-    /** The node's own identity. */
+    /** Returns the node's own identity. */
     public ServerIdentity own() {
         return Objects.requireNonNull(present.identities().get(OWN));
     }
@@ -58,7 +58,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(present.identities())) {
-            return; // handshakes that are under way know the two last generations, and TLS keeps keys by generation
+            return; // Only two generations are kept for handshakes in progress, and TLS caches keys per generation.
         }
         former = present;
         present = Generation.of(former.number() + 1, all);
@@ -75,12 +75,12 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         return fits ? now.number() + SEPARATOR + name : null;
     }
 
-    /** TLS asks for "EC", and for "EC_RSA" when the issuer's key counts; "RSASSA-PSS" is no kind of "RSA". */
+    /** TLS asks for "EC", or for "EC_RSA" if the issuer's key type matters. "RSASSA-PSS" must not match "RSA". */
     private static boolean fits(String keyType, String algorithm) {
         return keyType.equals(algorithm) || keyType.startsWith(algorithm + "_");
     }
 
-    /** Whether a key is of a kind that BoringSSL does not serve with. */
+    /** Whether any key has a type that BoringSSL does not support. */
     public boolean beyondBoringSsl() {
         return present.unusual();
     }

@@ -16,11 +16,11 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** How TLS is spoken on ports of this node (RFC 7590): 1.2 and 1.3 only. */
+/** The TLS configuration of this node's ports (RFC 7590). Only TLS 1.2 and 1.3 are enabled. */
 public final class ServerTls {
     /**
-     * Those with a key exchange of its own for each connection (RFC 7525 4.2): whoever gets the server's key later cannot read
-     * what was recorded before.
+     * Only cipher suites with forward secrecy are enabled (RFC 7525 4.2), so a leaked server key cannot decrypt
+     * recorded traffic.
      */
     private static final List<String> CIPHERS = List.of(
             "TLS_AES_128_GCM_SHA256",
@@ -39,45 +39,45 @@ public final class ServerTls {
 
     private ServerTls() {}
 
-    /** Who does the work. */
+    /** The TLS implementation. */
     public enum Provider {
         /**
-         * The JDK where it gives out key material ({@code tls-exporter}, from 25 on); else BoringSSL where it loads, because its
-         * handshakes cost half; else the JDK.
+         * Uses the JDK if it can export keying material ({@code tls-exporter}, Java 25 and later). Otherwise uses
+         * BoringSSL, whose handshakes cost half as much, or the JDK if BoringSSL does not load.
          */
         AUTO,
-        /** BoringSSL; it is an error when its library does not load. */
+        /** Uses BoringSSL, and fails if its library does not load. */
         OPENSSL,
         /** The JDK's own engine. */
         JDK;
 
-        /** In words for the log. */
+        /** Returns a description for the log. */
         public String words() throws SSLException {
             return chosen() == SslProvider.JDK ? "the JDK's TLS" : OpenSsl.versionString();
         }
 
-        /** What does the work on this machine. */
+        /** Returns the provider that is used on this host. */
         public SslProvider chosen() throws SSLException {
             if (this == OPENSSL && !OpenSsl.isAvailable()) {
                 throw new SSLException(
-                        "the library of BoringSSL does not load on this machine", OpenSsl.unavailabilityCause());
+                        "the BoringSSL library cannot be loaded on this host", OpenSsl.unavailabilityCause());
             }
             boolean wanted = this == OPENSSL || (this == AUTO && !TlsExporter.available());
             return wanted && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
         }
     }
 
-    /** For peers that negotiate no application protocol. */
+    /** Creates a context without ALPN. */
     public static SslContext context(X509ExtendedKeyManager keys, Provider provider) throws SSLException {
         return builder(keys, provider).build();
     }
 
     /**
-     * For peers that must want one of these application protocols if they negotiate any (RFC 7301).
+     * Creates a context for peers that must offer one of these protocols if they use ALPN (RFC 7301).
      *
-     * @param keys chooses the certificate for each handshake
-     * @param authorities whose certificates clients may log in with; they are asked for one unless this is empty, and need
-     *     not have any
+     * @param keys selects the certificate for each handshake
+     * @param authorities the CAs for client certificates; unless this is empty, clients are asked for an optional
+     *     certificate
      */
     public static SslContext context(
             X509ExtendedKeyManager keys, List<X509Certificate> authorities, Provider provider, String... protocols)
@@ -100,11 +100,11 @@ public final class ServerTls {
         SslProvider chosen = provider.chosen();
         SslContextBuilder builder = chosen == SslProvider.JDK
                 ? SslContextBuilder.forServer(keys)
-                // Without the cache each handshake reads the key and the chain anew; names of keys are never used
-                // again.
+                // The cache avoids parsing the key and the chain in every handshake. It is safe because aliases are
+                // never reused.
                 : SslContextBuilder.forServer(new OpenSslCachingX509KeyManagerFactory(new OneKeyManager(keys)));
         return builder.sslProvider(chosen)
-                .trustManager(new AskedForOnly(List.of())) // or all authorities of the machine are read, for nothing
+                .trustManager(new AskedForOnly(List.of())) // This avoids needlessly loading the system's CAs.
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);
     }

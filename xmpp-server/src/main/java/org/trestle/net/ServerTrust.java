@@ -22,7 +22,10 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Judges servers that this node calls as Java does, and says in words for their operator what is wrong with a certificate. */
+/**
+ * Verifies the certificates of servers that this node connects to. It applies Java's rules, and explains failures to
+ * the operator.
+ */
 public final class ServerTrust extends X509ExtendedTrustManager {
     private static final int DNS_NAME = 2;
     private static final int ADDRESS = 7;
@@ -36,8 +39,8 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * @param pem certificates to trust, or null for those that the machine trusts
-     * @param cure what to do so that a server is trusted
+     * @param pem the certificates to trust, or null for the system's trust store
+     * @param cure tells the operator how to make a server trusted
      */
     public static SSLContext context(@Nullable String pem, String cure) throws IOException {
         try {
@@ -66,7 +69,7 @@ public final class ServerTrust extends X509ExtendedTrustManager {
                 .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The words of this class, where what failed has them; null when it failed for something else. */
+    /** Returns this class's explanation from the exception's causes, or null if the failure has another reason. */
     public static @Nullable String words(Throwable failed) {
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
             if (cause instanceof Refused) {
@@ -102,26 +105,26 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     private Refused explained(X509Certificate[] chain, String kind, CertificateException refused) {
         Instant now = Instant.now();
         for (X509Certificate each : chain) {
-            String whose = each.equals(chain[0]) ? "its certificate" : "the certificate of its authority " + name(each);
+            String whose = each.equals(chain[0]) ? "its certificate" : "the certificate of its CA " + name(each);
             Instant from = each.getNotBefore().toInstant();
             Instant until = each.getNotAfter().toInstant();
             if (now.isAfter(until)) {
-                return new Refused(whose + " ended at " + until + ": renew it on that server", refused);
+                return new Refused(whose + " expired at " + until + ": renew it on that server", refused);
             }
             if (now.isBefore(from)) {
                 return new Refused(
-                        whose + " begins only at " + from + ": look at the clocks of both machines", refused);
+                        whose + " is not valid before " + from + ": check the clocks of both hosts", refused);
             }
         }
         try {
-            judge.checkServerTrusted(chain, kind); // everything but the name
+            judge.checkServerTrusted(chain, kind); // This overload checks everything except the host name.
         } catch (CertificateException unknown) {
             String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
             return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + cure, refused);
         }
         return new Refused(
                 "its certificate is for " + names(chain[0])
-                        + ": call the server by that name, or give it a certificate for the name it is called by",
+                        + ": connect to the server by that name, or give it a certificate for the configured name",
                 refused);
     }
 

@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How often each of some things has happened, for metrics. Any thread. */
+/** A counter for each constant of an enum, for metrics. Thread-safe. */
 public final class Tally<E extends Enum<E>> {
     private final Map<E, LongAdder> counts;
 
@@ -19,7 +19,7 @@ public final class Tally<E extends Enum<E>> {
         adder(event).increment();
     }
 
-    /** How often since the start. */
+    /** Returns the count since this object was created. */
     public long total(E event) {
         return adder(event).sum();
     }

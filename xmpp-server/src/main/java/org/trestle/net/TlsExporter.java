@@ -14,8 +14,8 @@ import org.bouncycastle.crypto.params.HKDFParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exported keying material (RFC 5705) for the channel binding {@code tls-exporter} (RFC 9266). The Java platform has it from
- * version 25 on, and this program runs on 17 too, so it is asked for by name. Over BoringSSL it is made here.
+ * Exports keying material (RFC 5705) for the {@code tls-exporter} channel binding (RFC 9266). The JDK's API exists only
+ * in Java 25 and later, so it is called by reflection. For BoringSSL, this class derives the value itself.
  */
 public final class TlsExporter {
     public static final String TYPE = "tls-exporter";
@@ -26,7 +26,7 @@ public final class TlsExporter {
     private static final int SHA384_OCTETS = 48;
     private static final @Nullable Method EXPORT = find();
 
-    /** Kinds of sessions that do more than inherit a method that refuses. */
+    /** Whether a session class overrides the inherited method, which only throws. */
     private static final ClassValue<Boolean> EXPORTING = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> kind) {
@@ -43,12 +43,15 @@ public final class TlsExporter {
 
     private TlsExporter() {}
 
-    /** Whether this Java platform has the method at all. */
+    /** Whether this Java version has the export method. */
     static boolean available() {
         return EXPORT != null;
     }
 
-    /** Whether the session gives it out. With TLS 1.2 that depends on an extension that a session does not tell of. */
+    /**
+     * Whether the session can export keying material. TLS 1.2 is excluded, because it needs an extension that the
+     * session does not reveal.
+     */
     public static boolean offeredBy(SSLSession session) {
         return EXPORT != null
                 && session instanceof ExtendedSSLSession
@@ -67,7 +70,10 @@ public final class TlsExporter {
         }
     }
 
-    /** The same from what {@link ExporterSecrets} knows of a connection with TLS 1.3 (RFC 8446 7.5). */
+    /**
+     * Derives the binding data of a TLS 1.3 connection from a secret that {@link ExporterSecrets} captured (RFC 8446
+     * 7.5).
+     */
     public static byte[] data(byte[] exporterSecret) {
         ExtendedDigest hash = exporterSecret.length == SHA384_OCTETS ? new SHA384Digest() : new SHA256Digest();
         byte[] nothing = new byte[hash.getDigestSize()];

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Tells TLS from a protocol in plain text by the first byte of a connection: 0x16 begins a TLS handshake (RFC 8446 5.1), and no
- * text. Lets one port serve both.
+ * Lets one port serve both TLS and a plaintext protocol. The first byte decides: 0x16 starts a TLS handshake (RFC 8446
+ * 5.1) and never starts text.
  */
 public final class TlsOrPlain extends ChannelInboundHandlerAdapter {
     private static final byte TLS_HANDSHAKE = 0x16;
@@ -17,7 +17,7 @@ public final class TlsOrPlain extends ChannelInboundHandlerAdapter {
     private final Supplier<SslHandler> tls;
     private final Consumer<ChannelHandlerContext> plain;
 
-    /** @param plain called when the connection is not TLS, before its first byte goes on */
+    /** @param plain called for a plaintext connection, before its first byte is passed on */
     public TlsOrPlain(Supplier<SslHandler> tls, Consumer<ChannelHandlerContext> plain) {
         this.tls = tls;
         this.plain = plain;

@@ -13,11 +13,11 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 
-/** Which of netty's transports is used: epoll where it is there, else NIO. */
+/** Selects the netty transport: epoll if it is available, and NIO otherwise. */
 public final class Transports {
     private Transports() {}
 
-    /** A group of event loops for the streams of a node, with threads of this name. */
+    /** Creates the event loops for a node's streams, with this thread name prefix. */
     public static EventLoopGroup group(int threads, String name) {
         return new MultiThreadIoEventLoopGroup(
                 threads,
@@ -25,7 +25,7 @@ public final class Transports {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
-    /** The kind of server channel that runs on this group. */
+    /** Returns the server channel class that matches this group. */
     public static Class<? extends ServerChannel> serverChannel(EventLoopGroup group) {
         if (group instanceof IoEventLoopGroup io) {
             if (io.isIoType(EpollIoHandler.class)) {

@@ -16,15 +16,15 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks TLS with itself in memory, as a port of this node would with a client: what fails here fails for everybody. The
- * client trusts the last certificate of the chain and nothing else.
+ * Tests a server identity with an in-memory TLS handshake. If this handshake fails, it would fail for every client. The
+ * test client trusts only the last certificate of the chain.
  */
 public final class TrialHandshake {
     private static final int MOST_TURNS = 20;
 
     private TrialHandshake() {}
 
-    /** Why nobody could connect to a server with this identity, in words; null when clients can. */
+    /** Returns the reason why clients could not connect to a server with this identity, or null if they can. */
     public static @Nullable String failure(ServerIdentity identity, ServerTls.Provider provider) {
         ServerKeys keys = new ServerKeys(identity);
         SslContext server = null;
@@ -34,7 +34,7 @@ public final class TrialHandshake {
             SslContext client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
                     .trustManager(chain.get(chain.size() - 1))
-                    .endpointIdentificationAlgorithm(null) // names are judged elsewhere: each domain has its own
+                    .endpointIdentificationAlgorithm(null) // Host names are checked elsewhere, per domain.
                     .build();
             return failure(client, server);
         } catch (SSLException | RuntimeException unusable) {
@@ -61,7 +61,7 @@ public final class TrialHandshake {
             if (why != null) {
                 return words(why);
             }
-            return calling.handshakeFuture().isSuccess() ? null : "it does not come to an end";
+            return calling.handshakeFuture().isSuccess() ? null : "the handshake does not complete";
         } finally {
             near.finishAndReleaseAll();
             far.finishAndReleaseAll();
@@ -85,7 +85,7 @@ public final class TrialHandshake {
         to.runPendingTasks();
     }
 
-    /** The innermost reason: what is around it says "handshake failed" in other words. */
+    /** Returns the message of the root cause, because the wrapping exceptions only report that the handshake failed. */
     private static String words(Throwable failed) {
         Throwable cause = failed;
         while (cause.getCause() != null && !(cause instanceof CertPathValidatorException)) {
@@ -94,10 +94,10 @@ public final class TrialHandshake {
         return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
 
-    /** What went wrong is read from the handshake, once. */
+    /** Ignores exceptions, because the failure is read from the handshake future. */
     private static final class Quiet extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+        @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {}
     }
 }

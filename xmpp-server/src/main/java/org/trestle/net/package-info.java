@@ -1,6 +1,6 @@
 /**
- * What every port of the node needs, whatever is spoken there: event loops, who is let in and how many, TLS, and how a
- * connection shows what it speaks. Knows no protocol of ours, and imports nothing of {@code xmpp} and {@code node}.
+ * Protocol-independent support for the node's ports: event loops, admission control, TLS and protocol detection. This
+ * package imports nothing from {@code xmpp} or {@code node}.
  */
 @NullMarked
 package org.trestle.net;

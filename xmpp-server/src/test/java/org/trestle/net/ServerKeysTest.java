@@ -50,7 +50,7 @@ final class ServerKeysTest {
         return shown(keys, asked, null);
     }
 
-    /** The subject that a server with these keys shows to a client that asks for this name. */
+    /** Returns the subject of the certificate that the server presents to a client that requests this name. */
     private static String shown(ServerKeys keys, @Nullable String asked, @Nullable String said) throws Exception {
         SSLContext server = SSLContext.getInstance("TLS");
         server.init(new KeyManager[] {keys}, null, null);
@@ -70,7 +70,7 @@ final class ServerKeysTest {
         return certificate.getSubjectX500Principal().getName();
     }
 
-    /** Tests look at what is shown, not at who signed it. */
+    /** Accepts any issuer, because the tests inspect only the subject. */
     private static final class Anybody implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}

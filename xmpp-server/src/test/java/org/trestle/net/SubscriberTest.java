@@ -9,7 +9,10 @@ import org.trestle.auth.attempts.Subscriber;
 import org.trestle.turn.relay.AddressCounts;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The relay, which imports nothing of the server, has a count of its own; whom it takes for one is what all others do. */
+/**
+ * The TURN relay has its own per-address counter, because it imports nothing from the server. It must group addresses
+ * in the same way.
+ */
 final class SubscriberTest {
 
     @ParameterizedTest

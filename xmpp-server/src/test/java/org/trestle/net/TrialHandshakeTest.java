@@ -17,7 +17,7 @@ import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiFile;
 
-/** What a client would say, said before there is one. */
+/** Tests that the trial handshake detects the problems that a real client would encounter. */
 final class TrialHandshakeTest {
 
     @ParameterizedTest

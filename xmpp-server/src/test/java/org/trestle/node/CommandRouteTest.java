@@ -214,14 +214,15 @@ final class CommandRouteTest {
     @Test
     void whatDoesNotGetHereIsRefusedInTheSameForm() throws Exception {
         String much = "POST /api/v2/xmpp/user/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
-        assertEquals("413 the content is larger than the 4194304 bytes that are taken here", refusal(much));
-        assertEquals("400 the address is not a plain path", refusal("GET /api/v2/../x HTTP/1.1\r\nHost: a\r\n\r\n"));
+        assertEquals("413 the request body exceeds the limit of 4194304 bytes", refusal(much));
         assertEquals(
-                "431 the headers are larger than is taken here",
+                "400 the URL does not have a normalized absolute path",
+                refusal("GET /api/v2/../x HTTP/1.1\r\nHost: a\r\n\r\n"));
+        assertEquals(
+                "431 the request headers are too large",
                 refusal("GET /api/v2/xmpp HTTP/1.1\r\nHost: a\r\nX: " + "x".repeat(70_000) + "\r\n\r\n"));
         assertEquals(
-                "400 a request names the host that it is for, once (header Host)",
-                refusal("GET /api/v2/xmpp HTTP/1.1\r\n\r\n"));
+                "400 a request must have exactly one valid Host header", refusal("GET /api/v2/xmpp HTTP/1.1\r\n\r\n"));
     }
 
     /** Sends a raw request, and returns the status code and error message of the response. */

@@ -9,15 +9,15 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A route that scripts of other sites may use (CORS): those of the origins that are named, and of our own. Who sends no origin
- * is no browser.
+ * Makes a route available to scripts from the listed origins and from the server's own origin (CORS). A request without
+ * an origin does not come from a browser and is always allowed.
  *
- * @param origins as {@code https://example.com}; {@link #ANY} stands for all
+ * @param origins origins such as {@code https://example.com}, or {@link #ANY}
  */
 public record CrossOrigin(HttpRoute route, List<String> origins) implements HttpRoute {
     public static final String ANY = "*";
 
-    /** How long a browser need not ask again, in seconds. */
+    /** How long a browser may cache a preflight response, in seconds. */
     private static final String DAY = "86400";
 
     public CrossOrigin {
@@ -77,12 +77,12 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
                 .with(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, DAY);
     }
 
-    /** What is kept somewhere on the way is for one origin, when not all are alike. */
+    /** Tells caches that the response depends on the origin, unless all origins are allowed. */
     private HttpAnswer varying(HttpAnswer answer) {
         return origins.contains(ANY) ? answer : answer.with(HttpHeaderNames.VARY, "Origin");
     }
 
-    /** Why the page that asks may not; null when it may. */
+    /** Returns the error response for a forbidden origin, or null if the origin is allowed. */
     private @Nullable HttpAnswer refusal(HttpRequest request) {
         String origin = request.header(HttpHeaderNames.ORIGIN);
         if (origin == null || origins.contains(ANY)) {
@@ -97,7 +97,7 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
                         "pages of this origin may not use this address (trestle.web.origins)");
     }
 
-    /** Browsers do not ask before they open one, so the opening itself is refused. */
+    /** Browsers send no preflight request for a WebSocket, so the origin is checked during the upgrade. */
     @Override
     public @Nullable WebSocket webSocket() {
         WebSocket socket = route.webSocket();

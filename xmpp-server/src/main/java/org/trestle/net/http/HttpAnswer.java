@@ -7,17 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is answered.
+ * An HTTP response.
  *
- * @param headers beside those that each answer has
+ * @param headers the headers in addition to those that every response has
  */
 public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[] content) {
 
-    /** One line of the head. */
+    /** A header field. */
     public record Header(CharSequence name, String value) {
         public Header {
             if (value.chars().anyMatch(c -> (c < ' ' && c != '\t') || c == 0x7f)) {
-                throw new IllegalArgumentException("a header has one line");
+                throw new IllegalArgumentException("a header value must not contain control characters");
             }
         }
     }
@@ -46,7 +46,7 @@ public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[]
         return new HttpAnswer(status, List.of(), new byte[0]);
     }
 
-    /** With one more line in its head. */
+    /** Returns a copy with an additional header. */
     public HttpAnswer with(CharSequence name, String value) {
         List<Header> more = new ArrayList<>(headers);
         more.add(new Header(name, value));

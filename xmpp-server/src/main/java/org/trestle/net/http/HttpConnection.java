@@ -45,7 +45,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** A client must read a response at least this fast, after the grace period of {@link HttpLimits#request}. */
     private static final int MIN_READ_BYTES_PER_SECOND = 16 * 1024;
 
-    /** Of whatever is no page of ours: a browser that shows it runs nothing that it holds, and text of others may be in it. */
+    /**
+     * The default content security policy. It keeps browsers from executing anything in a response, which may contain
+     * untrusted text.
+     */
     private static final String NO_PAGE = "default-src 'none'; frame-ancestors 'none'; sandbox";
 
     private static final Duration LINGER = Duration.ofSeconds(1);
@@ -203,7 +206,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 }));
     }
 
-    /** Whom a request was for of which only a part can be read. */
+    /** Returns the route of a request that could only be partly decoded. */
     private HttpRoute meant(HttpObject part) {
         if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
             return server.route(new QueryStringDecoder(head.uri()).rawPath());
@@ -275,7 +278,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     to.route()
                             .refusal(
                                     HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                                    "an unexpected failure, which the node's log has in full"));
+                                    "internal error; see the node's log for details"));
             return;
         }
         writing = true;
@@ -299,17 +302,21 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }));
     }
 
-    /** The last answer: what comes after it cannot be told from the rest of a request that was not taken. */
+    /**
+     * Sends an error and closes the connection, because further input cannot be distinguished from the rest of the
+     * refused request.
+     */
     private void refuse(ChannelHandlerContext context, HttpAnswer why) {
         server.counters().count(HttpEvent.REFUSED);
         forget();
         closing = write(context, null, why, false).addListener(written -> endOurSide(context.channel()));
-        // What the client is still sending is read and thrown away for a moment, or it would see a reset and no answer.
+        // Input is briefly read and discarded. Otherwise the client would see a connection reset instead of the
+        // response.
         within(context, LINGER);
         gate.feed();
     }
 
-    /** Requests that nobody will answer. */
+    /** Releases the requests that will not be answered. */
     private void forget() {
         if (incoming != null) {
             incoming.release(server.room());
@@ -341,7 +348,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                         DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC)))
                 .set("x-content-type-options", "nosniff");
         answer.headers().forEach(line -> response.headers().add(line.name(), line.value()));
-        // What a browser has kept gets the headers of the answer that it is still good.
+        // The headers of a 304 response would replace those of the browser's cached copy.
         boolean kept = answer.status().equals(HttpResponseStatus.NOT_MODIFIED);
         if (!kept && !response.headers().contains(HttpHeaderNames.CONTENT_SECURITY_POLICY)) {
             response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, NO_PAGE);
@@ -374,7 +381,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(
                     context,
                     HttpAnswer.refusal(
-                            HttpResponseStatus.SERVICE_UNAVAILABLE, "this node takes nobody now; try another one"));
+                            HttpResponseStatus.SERVICE_UNAVAILABLE,
+                            "this node is not accepting clients; try another node"));
             return;
         }
         cancelDeadline();
@@ -402,7 +410,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                     context,
                     current.route()
                             .refusal(
-                                    HttpResponseStatus.REQUEST_TIMEOUT, "the request did not come to its end in time"));
+                                    HttpResponseStatus.REQUEST_TIMEOUT,
+                                    "the request was not received completely in time"));
         } else {
             context.close();
         }

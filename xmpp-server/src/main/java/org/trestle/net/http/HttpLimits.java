@@ -3,15 +3,15 @@ package org.trestle.net.http;
 import java.time.Duration;
 
 /**
- * What one connection, and all of them, may cost.
+ * The limits of an HTTP server.
  *
- * @param connections at once
- * @param strangersPerAddress of them that nobody has logged in on, for each IPv4 address or IPv6 network of 64 bits
- * @param line longest first line of a request, in bytes
- * @param head all its headers together, in bytes
- * @param contents memory for the bodies of all operators' requests, beyond 8 KiB of each, in bytes
- * @param request how long a request may take from its first byte to its last, and a response beyond one second per 16 KiB
- * @param idle how long a connection may rest between two requests
+ * @param connections the maximum number of open connections
+ * @param strangersPerAddress the maximum number of unauthenticated connections per IPv4 address or IPv6 /64 network
+ * @param line the maximum size of the request line, in bytes
+ * @param head the maximum total size of a request's headers, in bytes
+ * @param contents the memory for the bodies of all operators' requests, beyond 8 KiB of each, in bytes
+ * @param request the timeout for receiving a request; also for sending a response, plus one second per 16 KiB
+ * @param idle the maximum idle time between two requests
  */
 public record HttpLimits(
         int connections, int strangersPerAddress, int line, int head, int contents, Duration request, Duration idle) {

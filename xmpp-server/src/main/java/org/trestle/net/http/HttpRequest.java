@@ -9,16 +9,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is complete.
+ * A complete HTTP request.
  *
- * @param method in capitals
- * @param path decoded, without "." and ".." in it
- * @param query what follows the question mark, decoded, by name
- * @param client the address that counts as the client's, behind a proxy too
- * @param secure whether the client speaks HTTPS, with us or with a proxy of ours
- * @param host the name and port that the client has asked for, as it stands in a URL
- * @param gone completes when the connection ends before there is an answer
- * @param reserve protects the connection from being shed; run it, on any thread, once the client has proved to be an operator
+ * @param method the method in upper case
+ * @param path the decoded path, which has no "." or ".." segments
+ * @param query the decoded query parameters by name
+ * @param client the client's address, as reported by a trusted proxy if there is one
+ * @param secure whether the client uses HTTPS, to this node or to a trusted proxy
+ * @param host the requested host and port, as in a URL
+ * @param gone completes if the connection closes before the response is sent
+ * @param reserve protects the connection from being shed; run it, on any thread, once the client has proved to be an
+ *     operator
  */
 public record HttpRequest(
         String method,
@@ -46,7 +47,7 @@ public record HttpRequest(
         this(method, path, query, headers, content, client, secure, host, gone, () -> {});
     }
 
-    /** The first value of this name in the query; null when there is none. */
+    /** Returns the first value of a query parameter, or null if there is none. */
     public @Nullable String parameter(String name) {
         List<String> values = query.get(name);
         return values == null || values.isEmpty() ? null : values.get(0);

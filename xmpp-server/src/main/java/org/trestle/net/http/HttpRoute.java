@@ -7,30 +7,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Serves some paths. Called on the connection's event loop; must not block. */
+/** Handles the requests for a set of paths. It is called on the connection's event loop and must not block. */
 public interface HttpRoute {
 
-    /** Whether this path is its own; the first route that says so gets the request. */
+    /** Whether this route handles the path. The first matching route receives the request. */
     boolean serves(String path);
 
-    /** Whether everybody may ask it without TLS; others are sent on to HTTPS. */
+    /** Whether any client may use this route without TLS. Otherwise, plaintext requests are redirected to HTTPS. */
     default boolean isPlain() {
         return false;
     }
 
-    /** The largest content that it takes, in bytes; what is larger is refused while it comes. */
+    /** Returns the maximum body size in bytes. A larger body is refused while it is being received. */
     default int mostContent() {
         return 0;
     }
 
-    /** The largest content, in bytes, of those whom {@link #knows} does not know. */
+    /** Returns the maximum body size in bytes for clients that {@link #knows} does not recognize. */
     default int mostOfStrangers() {
         return mostContent();
     }
 
     /**
-     * Whether this is the content of a client that has logged in, as can be told from its beginning; its connection counts no
-     * more among those of strangers.
+     * Whether the beginning of this body identifies an authenticated client. If so, its connection no longer counts as
+     * unauthenticated.
      */
     default boolean knows(byte[] content) {
         return false;
@@ -46,22 +46,25 @@ public interface HttpRoute {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
-    /** The answer; it may come later, and closes the connection when it fails. */
+    /** Returns the response, which may complete later. If the stage fails, the connection is closed. */
     CompletionStage<HttpAnswer> answer(HttpRequest request);
 
     /**
-     * Takes connections that become WebSockets (RFC 6455), too.
+     * The WebSocket support of a route (RFC 6455).
      *
-     * @param subprotocol which the client must offer
-     * @param mostOfStrangers largest message in bytes until the client has logged in
-     * @param mostFrame largest message from then on: {@link WebSocketLink#known}
-     * @param opener makes who reads the messages, and judges whether a text is one: its bytes are as they came
+     * @param subprotocol the subprotocol that the client must offer
+     * @param mostOfStrangers the maximum message size before authentication, in bytes
+     * @param mostFrame the maximum message size after {@link WebSocketLink#known}, in bytes
+     * @param opener creates the message handler, which receives the raw bytes and must validate their encoding
      */
     record WebSocket(String subprotocol, int mostOfStrangers, int mostFrame, Opener opener) {
 
-        /** Makes what handles the frames of one connection, or null to refuse it because a limit is reached. */
+        /**
+         * Creates the frame handler of one connection, or returns null to refuse the connection because a limit is
+         * reached.
+         */
         public interface Opener {
-            /** Why this client is not taken; null when it is. */
+            /** Returns the error response if this client is refused, or null if it is accepted. */
             default @Nullable HttpAnswer refusal(HttpRequest request) {
                 return null;
             }
@@ -71,17 +74,20 @@ public interface HttpRoute {
         }
     }
 
-    /** Not null when the path is one for WebSockets; other requests for it are answered by {@link #answer}. */
+    /**
+     * Returns the route's WebSocket support, or null if it has none. Requests without an upgrade still go to
+     * {@link #answer}.
+     */
     default @Nullable WebSocket webSocket() {
         return null;
     }
 
-    /** Says why a request is not taken before it gets here, in the form that this route's own errors have. */
+    /** Formats an error that the server detects before calling this route, in the route's own error format. */
     default HttpAnswer refusal(HttpResponseStatus status, String why) {
         return HttpAnswer.refusal(status, why);
     }
 
-    /** An answer that is there at once. */
+    /** Returns a completed stage with this response. */
     static CompletionStage<HttpAnswer> now(HttpAnswer answer) {
         return CompletableFuture.completedFuture(answer);
     }

@@ -24,12 +24,12 @@ import org.trestle.net.Tally;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.port.PortService;
 
-/** HTTP as a service of any number of ports: its routes, under its limits. Any thread. */
+/** Serves HTTP on any number of ports, with one set of routes and limits. Thread-safe. */
 public final class HttpServer implements PortService {
-    /** What it speaks in TLS (RFC 7301 6). */
+    /** The ALPN protocol name (RFC 7301 6). */
     public static final String ALPN = "http/1.1";
 
-    /** Shorter answers are sent as they are, in bytes. */
+    /** Responses below this size in bytes are not compressed. */
     private static final int COMPRESSED = 1024;
 
     private static final HttpRoute NOWHERE = new HttpRoute() {
@@ -53,11 +53,12 @@ public final class HttpServer implements PortService {
     private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
     /**
-     * How it is run.
+     * The settings of an HTTP server.
      *
-     * @param routes the first one that serves a path gets the request
-     * @param tls asked anew for each connection; has to offer {@link #ALPN}
-     * @param proxies who may speak without TLS, and say for whom (X-Forwarded-For, X-Forwarded-Proto), beside this machine
+     * @param routes the first route that serves a path receives the request
+     * @param tls called for each connection; the context must offer {@link #ALPN}
+     * @param proxies the addresses, in addition to loopback, that may use plaintext and set X-Forwarded-For and
+     *     X-Forwarded-Proto
      */
     public record Settings(
             List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
@@ -103,7 +104,7 @@ public final class HttpServer implements PortService {
         return false;
     }
 
-    /** With a method in capital letters (RFC 9112 3.1). */
+    /** An HTTP request begins with a method in upper case (RFC 9112 3.1). */
     @Override
     public Boolean begins(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());
@@ -171,7 +172,7 @@ public final class HttpServer implements PortService {
         return NOWHERE;
     }
 
-    /** Never throws: what a route throws is a failed answer. */
+    /** Calls the route. An exception from the route is returned as a failed stage. */
     CompletionStage<HttpAnswer> answer(Incoming incoming, Runnable reserve) {
         unanswered.incrementAndGet();
         CompletionStage<HttpAnswer> answer;
@@ -183,32 +184,32 @@ public final class HttpServer implements PortService {
         return answer.whenComplete((given, failed) -> unanswered.decrementAndGet());
     }
 
-    /** How many requests wait for their answers. */
+    /** Returns the number of requests that await a response. */
     public int unanswered() {
         return unanswered.get();
     }
 
-    /** What has happened. */
+    /** Returns the counters for HTTP events. */
     public Tally<HttpEvent> counters() {
         return counters;
     }
 
-    /** How connections were let in. */
+    /** Returns the admission counters. */
     public Tally<Admission.Event> arrivals() {
         return arrivals;
     }
 
-    /** How many connections are open, WebSockets too. */
+    /** Returns the number of open connections, including WebSockets. */
     public int connections() {
         return admission.connections();
     }
 
-    /** Bytes that contents of requests take now, beyond the free part of each. */
+    /** Returns the bytes that request bodies occupy, beyond the uncounted part of each. */
     public long contents() {
         return room.taken();
     }
 
-    /** Takes no more, and ends what is open. */
+    /** Stops admitting connections and closes the open ones. */
     public void close() {
         admission.close();
         open.close();

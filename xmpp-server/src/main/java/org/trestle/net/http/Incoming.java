@@ -21,9 +21,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One request while it comes: its head, judged, and as much of its content as is there. */
+/** A request that is being received: its validated head, and the part of its body that has arrived. */
 final class Incoming {
-    /** A name or address as in a URL, perhaps with a port. It goes into links and headers, so nothing else may be in it. */
+    /**
+     * A host name or address with an optional port. The value is copied into links and headers, so nothing else is
+     * allowed.
+     */
     private static final Pattern HOST = Pattern.compile("([\\w.-]{1,253}|\\[[0-9a-fA-F:.]{2,45}])(:\\d{1,5})?");
 
     private static final Pattern UPWARDS = Pattern.compile("(^|/)\\.{1,2}(/|$)");
@@ -73,25 +76,25 @@ final class Incoming {
         Map<String, List<String>> query = Map.of();
         String bad = null;
         if (host == null) {
-            bad = "a request names the host that it is for, once (header Host)";
+            bad = "a request must have exactly one valid Host header";
         }
         try {
             QueryStringDecoder target = new QueryStringDecoder(head.uri());
             path = target.path();
             query = target.parameters();
         } catch (IllegalArgumentException unreadable) {
-            bad = "the address cannot be read: a percent sign is not followed by two digits";
+            bad = "the URL is malformed: a percent sign is not followed by two hexadecimal digits";
         }
         if (!path.startsWith("/")
                 || UPWARDS.matcher(path).find()
                 || path.chars().anyMatch(c -> c < ' ' || c == '\\' || c == 0x7f)) {
-            bad = "the address is not a plain path";
+            bad = "the URL does not have a normalized absolute path";
         }
         Forwarded from = Forwarded.of(head.headers(), visitor);
         HttpRoute route = routes.apply(path);
         HttpAnswer wrong = bad == null ? null : route.refusal(HttpResponseStatus.BAD_REQUEST, bad);
         if (wrong == null && !from.mayGoOn() && !route.isPlain()) {
-            wrong = HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "only HTTPS is spoken here, with you")
+            wrong = HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
                     .with(HttpHeaderNames.LOCATION, "https://" + host + asAscii(head.uri()));
         }
         if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.mostContent()) {
@@ -123,24 +126,24 @@ final class Incoming {
         return host.matches() && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
     }
 
-    /** What goes into a header again. */
+    /** Returns the request target if it is safe to copy into a header, and "/" otherwise. */
     private static String asAscii(String target) {
         return target.startsWith("/") && target.chars().allMatch(c -> c > ' ' && c < 0x7f) ? target : "/";
     }
 
-    /** In words, what the decoder could not read of a request for {@code route}. */
+    /** Returns the error response for a request to {@code route} that could not be decoded. */
     static HttpAnswer unreadable(Throwable why, HttpRoute route) {
         if (why instanceof TooLongHttpLineException) {
-            return route.refusal(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the address is too long");
+            return route.refusal(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the URL is too long");
         }
         if (why instanceof TooLongHttpHeaderException || why instanceof TooLongFrameException) {
             return route.refusal(
-                    HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "the headers are larger than is taken here");
+                    HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "the request headers are too large");
         }
-        return route.refusal(HttpResponseStatus.BAD_REQUEST, "this is no request of HTTP/1.1");
+        return route.refusal(HttpResponseStatus.BAD_REQUEST, "this is not a valid HTTP/1.1 request");
     }
 
-    /** Why it is not taken; null when it is. */
+    /** Returns the error response if the request is refused, or null if it is accepted. */
     @Nullable
     HttpAnswer refusal() {
         return refusal;
@@ -150,17 +153,17 @@ final class Incoming {
         return route.refusal(
                 HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,
                 route.mostContent() == 0
-                        ? "a request for this address has no content"
-                        : "the content is larger than the " + route.mostOfStrangers() + " bytes that are taken here"
+                        ? "a request for this URL must not have a body"
+                        : "the request body exceeds the limit of " + route.mostOfStrangers() + " bytes"
                                 + (route.mostOfStrangers() < route.mostContent() ? " before a login" : ""));
     }
 
-    /** Whether the client waits with the content until it may send it (RFC 9110 10.1.1). */
+    /** Whether the client waits for 100 Continue before it sends the body (RFC 9110 10.1.1). */
     boolean awaitsLeave() {
         return HttpUtil.is100ContinueExpected(head);
     }
 
-    /** Takes more of the content; returns null, or why not when it becomes too much. */
+    /** Appends a part of the body. Returns the error response if a limit is exceeded, and null otherwise. */
     @Nullable
     HttpAnswer add(ByteBuf more, ContentRoom room) {
         int length = more.readableBytes();
@@ -182,12 +185,12 @@ final class Incoming {
         return wasSmall && content.size() > route.mostOfStrangers() && !isKnown() ? tooLarge(route) : null;
     }
 
-    /** Whether the client has logged in, as far as its route knows it by the content. */
+    /** Whether the route recognizes an authenticated client from the body. */
     boolean isKnown() {
         return content.size() > 0 && route.knows(content.toByteArray());
     }
 
-    /** The request is over; may be said again. */
+    /** Releases the memory that was charged for the body. Idempotent. */
     void release(ContentRoom room) {
         room.giveBack(taken, takenAsOperator);
         takenAsOperator = 0;
@@ -238,7 +241,7 @@ final class Incoming {
                 reserve);
     }
 
-    /** The client will not hear the answer. */
+    /** Signals that the client has disconnected and will not receive the response. */
     void abandon() {
         judged.gone().complete(null);
     }
@@ -263,12 +266,12 @@ final class Incoming {
         return HttpUtil.isKeepAlive(head);
     }
 
-    /** Not null when the client asks its route for a WebSocket. */
+    /** Returns the route's WebSocket support if the client requests an upgrade, and null otherwise. */
     HttpRoute.@Nullable WebSocket webSocket() {
         return head.headers().contains(HttpHeaderNames.UPGRADE) ? route.webSocket() : null;
     }
 
-    /** For the log: no query, in which there may be secrets. */
+    /** Describes the request for the log. The query is omitted because it may contain secrets. */
     String words() {
         return method() + " " + judged.path();
     }

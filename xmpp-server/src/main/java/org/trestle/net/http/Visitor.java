@@ -4,9 +4,10 @@ import java.net.InetSocketAddress;
 import org.trestle.net.Admission;
 
 /**
- * Who is at the other end of a connection.
+ * The peer of an HTTP connection.
  *
- * @param encrypted whether TLS is spoken with us
- * @param trusted whether it is a proxy of ours, or this machine: it may go without TLS, and say for whom it speaks
+ * @param encrypted whether the peer uses TLS
+ * @param trusted whether the peer is this host or a configured proxy, which may use plaintext and set forwarding
+ *     headers
  */
 record Visitor(InetSocketAddress peer, boolean encrypted, boolean trusted, Admission.Ticket ticket) {}

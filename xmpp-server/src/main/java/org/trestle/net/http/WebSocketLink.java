@@ -8,13 +8,13 @@ import org.trestle.net.Admission;
 import org.trestle.net.buffer.BufferGuard;
 
 /**
- * The connection below a WebSocket. On its event loop.
+ * The connection that carries a WebSocket. Confined to its event loop.
  *
- * @param ticket of the connection on the HTTP port, given back by the port when it closes
+ * @param ticket the connection's admission ticket, which the HTTP server releases when the connection closes
  */
 public record WebSocketLink(Channel channel, Admission.Ticket ticket, int mostFrame) {
 
-    /** The client has logged in: it counts no more among strangers, and may send messages of {@link #mostFrame}. */
+    /** Stops counting the connection as unauthenticated, and raises its message size limit to {@link #mostFrame}. */
     public void known() {
         ticket.authenticated();
         ChannelPipeline pipeline = channel.pipeline();

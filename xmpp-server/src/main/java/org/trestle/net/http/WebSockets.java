@@ -15,13 +15,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.buffer.BufferGuard;
 
-/** Makes a WebSocket of a connection (RFC 6455 4.2). */
+/** Upgrades an HTTP connection to a WebSocket (RFC 6455 4.2). */
 final class WebSockets {
     private static final String VERSION = "13";
 
     private WebSockets() {}
 
-    /** Why this request cannot become one; null when it can. */
+    /** Returns the error response if the upgrade request is invalid, and null otherwise. */
     static @Nullable HttpAnswer refusal(HttpRequest request, HttpRoute.WebSocket socket) {
         if (!request.method().equals("GET")
                 || !"websocket".equalsIgnoreCase(request.header(HttpHeaderNames.UPGRADE))
@@ -33,7 +33,7 @@ final class WebSockets {
                             + " and Sec-WebSocket-Key (RFC 6455)");
         }
         if (!VERSION.equals(request.header(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
-            return HttpAnswer.refusal(HttpResponseStatus.UPGRADE_REQUIRED, "only version 13 is spoken here")
+            return HttpAnswer.refusal(HttpResponseStatus.UPGRADE_REQUIRED, "only WebSocket version 13 is supported")
                     .with(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION);
         }
         String offered = String.join(",", request.headers().getAll(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL));
@@ -43,11 +43,14 @@ final class WebSockets {
                 ? null
                 : HttpAnswer.refusal(
                         HttpResponseStatus.BAD_REQUEST,
-                        "only the subprotocol \"" + socket.subprotocol() + "\" is spoken here"
-                                + " (header Sec-WebSocket-Protocol)");
+                        "only the subprotocol \"" + socket.subprotocol()
+                                + "\" is supported (header Sec-WebSocket-Protocol)");
     }
 
-    /** Answers the opening, and puts {@code frames} where HTTP was. It gets whole messages, close frames and pongs. */
+    /**
+     * Completes the handshake and replaces the HTTP handlers with {@code frames}, which receives whole messages, close
+     * frames and pongs.
+     */
     static void open(
             ChannelHandlerContext context,
             HttpConnection http,

@@ -1,6 +1,6 @@
 /**
- * An HTTPS server (RFC 9110, RFC 9112) as one more service of a port: takes requests under limits, and gives each to the
- * {@link org.trestle.net.http.HttpRoute} that serves its path. Knows nothing of XMPP or of the cluster.
+ * An HTTPS server (RFC 9110, RFC 9112) that runs as one service of a shared port. It enforces limits and passes each
+ * request to the {@link org.trestle.net.http.HttpRoute} for its path. It does not depend on XMPP or the cluster.
  */
 @NullMarked
 package org.trestle.net.http;

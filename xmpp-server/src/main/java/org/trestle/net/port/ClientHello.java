@@ -8,19 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a ClientHello (RFC 8446 4.1.2) says of whom the client wants.
+ * The fields of a ClientHello (RFC 8446 4.1.2) that select a service.
  *
- * @param serverName in SNI (RFC 6066 3), or null
- * @param protocols of ALPN (RFC 7301 3.1), in the client's order; empty when it offers none
+ * @param serverName the SNI name (RFC 6066 3), or null
+ * @param protocols the ALPN protocols (RFC 7301 3.1) in the client's order; empty if it offers none
  */
 record ClientHello(@Nullable String serverName, List<String> protocols) {
     /** The first byte of a record that carries a handshake. */
     static final int HANDSHAKE = 0x16;
 
-    /** Bytes in which one must be complete; browsers need about two thousand. */
+    /** The maximum size of a ClientHello, in bytes. Browsers need about 2,000. */
     static final int LONGEST = 16_384;
 
-    /** Cannot be read; the engine finds the words for that. */
+    /** Represents a malformed ClientHello. The TLS engine reports the error later. */
     static final ClientHello BROKEN = new ClientHello(null, List.of());
 
     private static final int RECORD_HEADER = 5;
@@ -31,14 +31,14 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
     private static final int HOST_NAME = 0;
     private static final int ALPN = 16;
 
-    /** Of a name in DNS (RFC 1035 2.3.4); longer ones are nobody's. */
+    /** The maximum length of a DNS name (RFC 1035 2.3.4). Longer names are ignored. */
     private static final int LONGEST_NAME = 253;
 
     ClientHello {
         protocols = List.copyOf(protocols);
     }
 
-    /** Reads the records at the reader index, without moving it; null when more bytes are needed. */
+    /** Parses the records at the reader index without consuming them. Returns null if more bytes are needed. */
     static @Nullable ClientHello read(ByteBuf bytes) {
         ByteBuf message = Unpooled.buffer(Math.min(LONGEST, bytes.readableBytes()));
         int at = bytes.readerIndex();
@@ -68,7 +68,7 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
     private static ClientHello of(ByteBuf hello) {
         try {
             hello.skipBytes(VERSION_AND_RANDOM);
-            hello.skipBytes(hello.readUnsignedByte()); // session
+            hello.skipBytes(hello.readUnsignedByte()); // session ID
             hello.skipBytes(hello.readUnsignedShort()); // cipher suites
             hello.skipBytes(hello.readUnsignedByte()); // compression methods
             String name = null;

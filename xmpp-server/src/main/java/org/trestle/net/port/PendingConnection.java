@@ -12,7 +12,7 @@ import org.trestle.net.Admission;
 import org.trestle.net.admission.Handshake;
 import org.trestle.net.port.PortCounters.End;
 
-/** A connection that has not shown yet whose it is: it counts against limits, and its time is limited. */
+/** A connection whose protocol has not been detected yet. It counts against the port's limits and has a timeout. */
 final class PendingConnection {
     private final Channel channel;
     private final SharedPort.Parts parts;
@@ -39,7 +39,7 @@ final class PendingConnection {
         channel.closeFuture().addListener(closed -> decided());
     }
 
-    /** Null when it is closed at once: a limit is reached, or the peer has gone. */
+    /** Admits a connection. Closes it and returns null if a limit is reached or the peer has already disconnected. */
     static @Nullable PendingConnection of(Channel channel, SharedPort.Parts parts) {
         if (!(channel.remoteAddress() instanceof InetSocketAddress peer)
                 || !(channel.localAddress() instanceof InetSocketAddress server)) {
@@ -58,12 +58,12 @@ final class PendingConnection {
         return parts;
     }
 
-    /** The address that counts as the client's. */
+    /** Returns the client's address, as reported by a PROXY header if there is one. */
     InetSocketAddress peer() {
         return peer;
     }
 
-    /** The address that the client came to. */
+    /** Returns the address that the client connected to. */
     InetSocketAddress server() {
         return server;
     }
@@ -76,7 +76,10 @@ final class PendingConnection {
         balancer = kind;
     }
 
-    /** A PROXY header has told who the client is; false when the connection is closed, because a limit is reached. */
+    /**
+     * Admits the connection again under the addresses from its PROXY header. Closes it and returns false if a limit is
+     * reached.
+     */
     boolean isOf(InetSocketAddress client, InetSocketAddress destination) {
         ticket.giveBack();
         Admission.Ticket now = parts.admission().admit(client, channel::close);
@@ -98,12 +101,12 @@ final class PendingConnection {
         return handshake.admitted().whenComplete((granted, failure) -> ticket.progress());
     }
 
-    /** Ends it, because of this; what follows from that is not counted again. */
+    /** Closes the connection and counts the reason. Only the first reason is counted. */
     void end(End why) {
         end(why.word(), Unpooled.EMPTY_BUFFER);
     }
 
-    /** Ends it with these last bytes. */
+    /** Sends these final bytes and closes the connection. */
     void end(String why, ByteBuf words) {
         if (!ended) {
             ended = true;
@@ -115,7 +118,7 @@ final class PendingConnection {
         }
     }
 
-    /** It is somebody's now, or over. */
+    /** Stops tracking the connection, because a service has taken it over or it has closed. */
     void decided() {
         deadline.cancel(false);
         ticket.giveBack();

@@ -7,24 +7,27 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What has become of the connections of a shared port, for metrics: by the words of its services, and these. Any thread. */
+/**
+ * Counts the outcomes of a shared port's connections, by service name or by {@link End} reason, for metrics.
+ * Thread-safe.
+ */
 public final class PortCounters {
 
-    /** Why a connection ended that was nobody's yet. */
+    /** The reasons for closing a connection before a service has taken it over. */
     enum End {
-        /** It begins like nothing that is known. */
+        /** The first bytes match no known protocol. */
         UNKNOWN,
-        /** {@link SharedLimits#decision()} was over. */
+        /** The {@link SharedLimits#decision()} timeout expired. */
         TOO_SLOW,
-        /** The client offers protocols in TLS, and none of ours (RFC 7301 3.2). */
+        /** The client offers only unsupported ALPN protocols (RFC 7301 3.2). */
         NO_PROTOCOL,
         /** The node had no capacity for another TLS handshake. */
         OVERLOADED,
         /** TLS failed. */
         TLS_FAILED,
-        /** A PROXY header was due and did not come, or is none. */
+        /** A required PROXY header is missing or malformed. */
         PROXY_REFUSED,
-        /** Our own mistake. */
+        /** An internal error occurred. */
         INTERNAL_ERROR;
 
         String word() {
@@ -48,12 +51,12 @@ public final class PortCounters {
         adder(word).increment();
     }
 
-    /** All that is counted. */
+    /** Returns the names of all outcomes. */
     public Set<String> words() {
         return Set.copyOf(counts.keySet());
     }
 
-    /** How often since the start. */
+    /** Returns the count since the port was opened. */
     public long total(String word) {
         return adder(word).sum();
     }

@@ -8,15 +8,18 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Somebody who takes connections of a shared port, and knows them by how they begin. Called on their loops; must not block. */
+/**
+ * A service on a shared port, which recognizes its connections by their first bytes. It is called on their event loops
+ * and must not block.
+ */
 public interface PortService {
 
     /**
-     * Who comes.
+     * The properties of an incoming connection.
      *
-     * @param encrypted whether TLS has been taken off
-     * @param client the address that counts as the client's
-     * @param server the address that the client came to
+     * @param encrypted whether the port has terminated TLS
+     * @param client the client's address, as reported by a PROXY header if there is one
+     * @param server the address that the client connected to
      * @param balancer what a PROXY header says about the connection
      */
     record Caller(boolean encrypted, InetSocketAddress client, InetSocketAddress server, Balancer balancer) {}
@@ -28,16 +31,19 @@ public interface PortService {
         TERMINATES_TLS
     }
 
-    /** The word under which connections are counted that it has taken. */
+    /** Returns the metric tag for the connections that this service takes over. */
     String name();
 
-    /** The word for those that came while it did not run. */
+    /** Returns the metric tag for the connections that arrive while this service is not running. */
     String missing();
 
-    /** Its application protocols in TLS (RFC 7301 3.1). */
+    /** Returns the service's ALPN protocols (RFC 7301 3.1). */
     List<String> protocols();
 
-    /** Whether a client that offers a protocol of another service, too, wants that one: some offer HTTP to look like browsers. */
+    /**
+     * Whether another service takes precedence if a client offers the protocols of both. Some clients offer HTTP to
+     * resemble browsers.
+     */
     default boolean yields() {
         return false;
     }
@@ -47,26 +53,31 @@ public interface PortService {
         return false;
     }
 
-    /** How it speaks TLS. Asked anew for each connection, so that a new certificate counts from the next one on. */
+    /**
+     * Returns the TLS context. It is called for each connection, so that a new certificate takes effect immediately.
+     */
     SslContext tls();
 
     /**
-     * Whether a client that offers no application protocol wants this one, because its certificate alone is right.
+     * Whether a client without ALPN should get this service, because only this service's certificate matches.
      *
-     * @param serverName what the client asks for (RFC 6066 3); null when it does not say
-     * @param address that it has come to
+     * @param serverName the SNI name (RFC 6066 3), or null
+     * @param address the address that the client connected to
      */
     boolean isMeant(@Nullable String serverName, String address);
 
-    /** Whether its connections begin with these bytes, after TLS or without it; null when more are needed to tell. */
+    /**
+     * Whether these first plaintext or decrypted bytes belong to this service's protocol. Returns null if more bytes
+     * are needed.
+     */
     @Nullable
     Boolean begins(ByteBuf bytes);
 
     /**
-     * Puts what serves the client at the end of the pipeline, or closes the connection when a limit is reached. Nothing is read
-     * meanwhile, so it may move the connection to another loop.
+     * Appends the service's handlers to the pipeline, or closes the connection if a limit is reached. Reading is
+     * suspended meanwhile, so the service may move the connection to another event loop.
      *
-     * @return completes when it is there; null when the service does not run
+     * @return a stage that completes when the handlers are installed, or null if the service is not running
      */
     @Nullable
     CompletionStage<Void> take(Channel channel, Caller caller);

@@ -4,16 +4,19 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All services of a shared port; the first one gets those who do not say in TLS what they want. */
+/** The services of a shared port. The first one is the default for TLS clients that indicate no service. */
 record PortServices(List<PortService> all) {
     PortServices {
         all = List.copyOf(all);
         if (all.isEmpty()) {
-            throw new IllegalArgumentException("nobody serves on this port");
+            throw new IllegalArgumentException("a shared port needs at least one service");
         }
     }
 
-    /** Who speaks TLS with this client; null when it offers protocols and none of ours (RFC 7301 3.2). */
+    /**
+     * Returns the service whose TLS context to use, or null if the client offers only unsupported protocols (RFC 7301
+     * 3.2).
+     */
     @Nullable
     PortService choose(ClientHello hello, String address) {
         PortService last = null;
@@ -36,7 +39,7 @@ record PortServices(List<PortService> all) {
                 .orElse(all.get(0));
     }
 
-    /** Whose application protocol this is; null when it is nobody's, or none was negotiated. */
+    /** Returns the service for an ALPN protocol, or null if the protocol is unknown or none was negotiated. */
     @Nullable
     PortService speaking(@Nullable String protocol) {
         for (PortService service : all) {
@@ -47,7 +50,7 @@ record PortServices(List<PortService> all) {
         return null;
     }
 
-    /** Whose connections begin like this; null when nobody's do, or more bytes are needed: {@link #undecided}. */
+    /** Returns the service that recognizes these first bytes, or null if none does yet. See {@link #undecided}. */
     @Nullable
     PortService beginning(ByteBuf bytes) {
         for (PortService service : all) {
@@ -58,7 +61,7 @@ record PortServices(List<PortService> all) {
         return null;
     }
 
-    /** Whether somebody needs more bytes to tell. */
+    /** Whether any service needs more bytes to decide. */
     boolean undecided(ByteBuf bytes) {
         return !bytes.isReadable() || all.stream().anyMatch(service -> service.begins(bytes) == null);
     }

@@ -24,8 +24,8 @@ import org.trestle.turn.net.ProxyHeader;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Listens to how a connection begins: with a PROXY header (from those who must send one), with TLS, or with the words of
- * somebody who takes connections here. Then it hands over, with the bytes that it has kept.
+ * Detects the protocol of a connection from its first bytes: a PROXY header (from configured proxies), TLS, or the
+ * protocol of a service. It then hands the connection and the buffered bytes over to that service.
  */
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetector.class);
@@ -38,7 +38,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private Header header;
     private Phase phase = Phase.LISTENING;
 
-    /** Whether a header of the PROXY protocol comes first. */
+    /** Whether a PROXY protocol header is expected first. */
     enum Header {
         NONE,
         POSSIBLE,
@@ -47,15 +47,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private enum Phase {
         LISTENING,
-        /** What comes is kept for the one who takes the connection. */
+        /** Input is buffered for the service that takes over the connection. */
         HANDING_OVER,
-        /** What comes is of no use. */
+        /** Input is discarded. */
         OVER
     }
 
-    /**
-     * @param encrypted whether TLS has been taken off
-     */
+    /** @param encrypted whether the input has already been decrypted */
     ProtocolDetector(PendingConnection connection, Header header, boolean encrypted) {
         this.connection = connection;
         this.header = header;
@@ -84,7 +82,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
     }
 
-    /** Whether what follows the header can be looked at. */
+    /** Processes the PROXY header. Returns whether detection can continue with the bytes that follow. */
     private boolean proxy(ByteBuf in) {
         ProxyHeader read = ProxyHeader.read(in);
         if (read == null) {
@@ -180,7 +178,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
     }
 
-    /** What is read until the service is there waits here, which is not much. */
+    /** Reading is suspended until the service is ready, so little input is buffered here. */
     private void hand(ChannelHandlerContext ctx, PortService service) {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
@@ -205,7 +203,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             if (failed == null) {
                 channel.eventLoop().execute(() -> handedOver(channel));
             } else {
-                LOG.debug("a connection is not taken by {}: {}", service.name(), failed.toString());
+                LOG.debug("service {} failed to take over a connection: {}", service.name(), failed.toString());
                 channel.close();
             }
         });
@@ -214,7 +212,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private void handedOver(Channel channel) {
         connection.decided();
         if (channel.pipeline().context(this) != null) {
-            // In this order, because the service may want to read no more after what it gets now.
+            // Reading is enabled first, because the service may disable it again when it receives the buffered bytes.
             channel.config().setAutoRead(true);
             channel.pipeline().remove(this);
         }
@@ -230,21 +228,22 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (phase == Phase.LISTENING) {
             super.channelReadComplete(ctx);
         } else {
-            // The decoder above would ask for more, because it has given nothing on.
+            // The superclass would request more input, because it has produced no message.
             ctx.fireChannelReadComplete();
         }
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the handler of an inbound error is this method
+    @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        // The decoder above wraps what is thrown in it, and mistakes of ours are no news of the peer.
+        // The superclass wraps exceptions in DecoderException, so an internal error must be distinguished from invalid
+        // input.
         boolean ours = cause.getCause() instanceof RuntimeException || cause.getCause() instanceof Error;
         if (cause instanceof IOException || (cause instanceof DecoderException && !ours)) {
             LOG.debug("connection lost: peer={} why={}", connection.peer(), why(cause));
             ctx.close();
         } else {
-            LOG.error("a connection ends because of a mistake of ours: peer={}", connection.peer(), cause);
+            LOG.error("closing a connection: internal error: peer={}", connection.peer(), cause);
             end(End.INTERNAL_ERROR);
         }
     }

@@ -4,11 +4,12 @@ import java.time.Duration;
 import org.trestle.net.admission.HandshakeGate;
 
 /**
- * What connections may take that have not shown yet whose they are. Each limit has a counter in {@link PortCounters}.
+ * The limits for connections whose protocol has not been detected yet. Each limit has a counter in
+ * {@link PortCounters}.
  *
- * @param undecided most of them at once (10,000)
- * @param undecidedPerAddress of one IPv4 address, or one IPv6 network of 64 bits (100)
- * @param decision longest time from the connection, over the PROXY header and TLS, to the bytes that tell (10 s)
+ * @param undecided the maximum number of such connections (default 10,000)
+ * @param undecidedPerAddress the maximum number per IPv4 address or IPv6 /64 network (default 100)
+ * @param decision the timeout for detection, including the PROXY header and TLS (default 10 s)
  * @param gate admits the TLS handshakes of all ports of the node
  */
 public record SharedLimits(int undecided, int undecidedPerAddress, Duration decision, HandshakeGate gate) {
@@ -25,7 +26,7 @@ public record SharedLimits(int undecided, int undecidedPerAddress, Duration deci
 
     public SharedLimits {
         if (undecided < 1 || undecidedPerAddress < 1 || decision.isNegative() || decision.isZero()) {
-            throw new IllegalArgumentException("the limits of a shared port must be greater than nothing");
+            throw new IllegalArgumentException("the limits of a shared port must be positive");
         }
     }
 }

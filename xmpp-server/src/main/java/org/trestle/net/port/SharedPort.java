@@ -23,18 +23,18 @@ import org.trestle.net.Transports;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.BufferGuard;
 
-/** One address of a port that several services share. Any thread. */
+/** A listening socket that several services share. Thread-safe. */
 public final class SharedPort {
     private final Channel socket;
     private final Parts parts;
     private final ChannelGroup undecided;
 
     /**
-     * How a shared port is run.
+     * The settings of a shared port.
      *
-     * @param services who takes its connections; the first one gets those who do not say in TLS what they want
-     * @param option that names the port, for the one who has to choose another one
-     * @param proxies who sends a PROXY protocol version 2 header first
+     * @param services the services; the first one is the default for TLS clients that indicate no service
+     * @param option the configuration option that sets the port, for error messages
+     * @param proxies the peers that send a PROXY protocol version 2 header first
      * @param buffers the budgets that its connections are charged to
      */
     public record Settings(
@@ -45,16 +45,16 @@ public final class SharedPort {
     }
 
     /**
-     * Addresses of proxies.
+     * The addresses of proxies.
      *
-     * @param must whose connections begin with a header, or are closed
-     * @param may whose connections may begin with one
+     * @param must the peers whose connections are closed unless they begin with a PROXY header
+     * @param may the peers whose connections may begin with a PROXY header
      */
     public record Proxies(Predicate<InetAddress> must, Predicate<InetAddress> may) {
         public static final Proxies NONE = new Proxies(address -> false, address -> false);
     }
 
-    /** What all connections of the port have in common. */
+    /** The state that all connections of the port share. */
     record Parts(
             PortServices services,
             Proxies proxies,
@@ -70,11 +70,11 @@ public final class SharedPort {
     }
 
     /**
-     * Listens.
+     * Starts listening.
      *
-     * @param group the event loops of XMPP's streams, where connections of XMPP stay
-     * @param address port 0 chooses one
-     * @return fails with the {@link IOException} of the socket, in words
+     * @param group the event loops of the XMPP streams, so that XMPP connections need not move
+     * @param address the listening address; port 0 selects a free port
+     * @return a stage that fails with a descriptive {@link IOException} if binding fails
      */
     public static CompletionStage<SharedPort> open(EventLoopGroup group, InetSocketAddress address, Settings settings) {
         Tally<Admission.Event> arrivals = new Tally<>(Admission.Event.class);
@@ -113,7 +113,7 @@ public final class SharedPort {
         return listening;
     }
 
-    /** Lets connections in. */
+    /** Admits connections and starts protocol detection. */
     private static final class Initializer extends ChannelInitializer<Channel> {
         private final Parts parts;
         private final ChannelGroup open;
@@ -143,33 +143,36 @@ public final class SharedPort {
             channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, header(connection), false)));
             open.add(channel);
             if (parts.admission().closed()) {
-                // the port was closed meanwhile, and whoever closed it may have missed this connection
+                // The port was closed concurrently, and the closing thread may have missed this connection.
                 channel.close();
             }
         }
     }
 
-    /** Where it listens. */
+    /** Returns the listening address. */
     public InetSocketAddress address() {
         return (InetSocketAddress) socket.localAddress();
     }
 
-    /** Connections that have not shown yet whose they are. */
+    /** Returns the number of connections whose protocol has not been detected yet. */
     public int undecided() {
         return parts.admission().connections();
     }
 
-    /** What has become of the connections. */
+    /** Returns the counters for the outcomes of connections. */
     public PortCounters counters() {
         return parts.counters();
     }
 
-    /** How connections were let in: taken, refused, displaced by another one of their address. */
+    /** Returns the counters for accepted, refused and displaced connections. */
     public Tally<Admission.Event> arrivals() {
         return parts.arrivals();
     }
 
-    /** Closes the port and the connections that are nobody's yet; those that were handed over go on. */
+    /**
+     * Closes the port and the connections that are still in detection. Connections that a service has taken over stay
+     * open.
+     */
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         socket.close().addListener(done -> {

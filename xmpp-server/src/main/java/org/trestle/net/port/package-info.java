@@ -1,6 +1,7 @@
 /**
- * A TCP port that several services share, such as 443: decides from the first bytes of a connection, and from what TLS
- * negotiates, whose it is, and hands it over. A further service is one more {@link org.trestle.net.port.PortService} in the list.
+ * A TCP port that several services share, such as 443. It selects the service from a connection's first bytes and from
+ * the TLS negotiation, and hands the connection over. To add a service, add a {@link org.trestle.net.port.PortService}
+ * to the list.
  */
 @NullMarked
 package org.trestle.net.port;

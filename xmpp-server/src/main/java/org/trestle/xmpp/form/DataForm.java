@@ -7,24 +7,24 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A form, or what was filled into one (XEP-0004 3.1). What is private in a field is not in {@link #toString}.
+ * A data form or a submission (XEP-0004 3.1). {@link #toString} omits the field values, which may be private.
  *
- * @param title words for people, or null
- * @param instructions words for people, or null
- * @param fields in order; the field {@code FORM_TYPE} (XEP-0068) among them
+ * @param title a human-readable title, or null
+ * @param instructions human-readable instructions, or null
+ * @param fields the fields in order, including {@code FORM_TYPE} (XEP-0068)
  */
 public record DataForm(
         Type type, @Nullable String title, @Nullable String instructions, List<Field> fields) {
 
     public static final String NAMESPACE = "jabber:x:data";
 
-    /** The field that says what the others mean (XEP-0068). */
+    /** The field that identifies the form's schema (XEP-0068). */
     public static final String FORM_TYPE = "FORM_TYPE";
 
-    /** The most fields of a form, and values of a field, that are read. */
+    /** The maximum number of fields in a parsed form, and of values in a field. */
     static final int LIMIT = 10_000;
 
-    /** XEP-0004 3.1. */
+    /** The form types (XEP-0004 3.1). */
     public enum Type {
         FORM,
         SUBMIT,
@@ -36,7 +36,7 @@ public record DataForm(
         fields = List.copyOf(fields);
     }
 
-    /** A form of this meaning. */
+    /** Creates a form with this {@code FORM_TYPE}. */
     public static DataForm of(
             Type type, String formType, @Nullable String title, @Nullable String instructions, List<Field> fields) {
         List<Field> all = new ArrayList<>();
@@ -45,12 +45,12 @@ public record DataForm(
         return new DataForm(type, title, instructions, all);
     }
 
-    /** A result of this meaning. */
+    /** Creates a result with this {@code FORM_TYPE}. */
     public static DataForm result(String formType, List<Field> fields) {
         return of(Type.RESULT, formType, null, null, fields);
     }
 
-    /** The form in an element {@code x}; null when it is none. */
+    /** Parses an {@code x} element. Returns null if it is not a valid form. */
     public static @Nullable DataForm read(Element x) {
         Type type = type(x.attribute("type"));
         if (!x.is("x", NAMESPACE) || type == null) {
@@ -85,7 +85,7 @@ public record DataForm(
         return null;
     }
 
-    /** The values of a field; none when it is not there. */
+    /** Returns the values of a field, or an empty list if the field is missing. */
     public List<String> values(String var) {
         for (Field field : fields) {
             if (field.var().equals(var)) {
@@ -95,18 +95,18 @@ public record DataForm(
         return List.of();
     }
 
-    /** The first value of a field, or null when there is none or it is empty. */
+    /** Returns the first value of a field, or null if it is missing or empty. */
     public @Nullable String value(String var) {
         List<String> values = values(var);
         return values.isEmpty() || values.get(0).isEmpty() ? null : values.get(0);
     }
 
-    /** What its fields mean (XEP-0068), or null when it does not say. */
+    /** Returns the {@code FORM_TYPE} (XEP-0068), or null if the form has none. */
     public @Nullable String formType() {
         return value(FORM_TYPE);
     }
 
-    /** The element {@code x}. */
+    /** Returns the form as an {@code x} element. */
     public Element element() {
         Element.Builder x =
                 Element.of("x", NAMESPACE).attribute("type", type.name().toLowerCase(Locale.ROOT));

@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A field of a form (XEP-0004 3.2).
+ * A field of a data form (XEP-0004 3.2).
  *
- * @param var its name
- * @param kind null where the form's reader knows it
- * @param label words for people, or null
- * @param required whether a submission without it is refused
- * @param values what it holds, or its default
- * @param options what can be chosen
+ * @param var the field's name
+ * @param kind the field type, or null if the recipient already knows it
+ * @param label a human-readable label, or null
+ * @param required whether a submission without this field is refused
+ * @param values the current or default values
+ * @param options the values that can be selected
  */
 public record Field(
         String var,
@@ -23,7 +23,7 @@ public record Field(
         List<String> values,
         List<Option> options) {
 
-    /** XEP-0004 3.3. */
+    /** The field types (XEP-0004 3.3). */
     public enum Kind {
         BOOLEAN,
         FIXED,
@@ -38,13 +38,13 @@ public record Field(
 
         private final String word = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-        /** As it stands in the attribute {@code type}. */
+        /** Returns the value of the {@code type} attribute. */
         public String word() {
             return word;
         }
     }
 
-    /** One of the values that can be chosen, with words for people. */
+    /** A selectable value with a human-readable label. */
     public record Option(String label, String value) {}
 
     public Field {
@@ -52,22 +52,22 @@ public record Field(
         options = List.copyOf(options);
     }
 
-    /** A field to fill in. */
+    /** Creates an input field. */
     public static Field of(Kind kind, String var, @Nullable String label, String... values) {
         return new Field(var, kind, label, false, List.of(values), List.of());
     }
 
-    /** A field that says something. */
+    /** Creates a field that only reports values. */
     public static Field result(String var, List<String> values) {
         return new Field(var, null, null, false, values, List.of());
     }
 
-    /** This one, which must be filled in. */
+    /** Returns a copy that is marked as required. */
     public Field must() {
         return new Field(var, kind, label, true, values, options);
     }
 
-    /** This one, to choose from these. */
+    /** Returns a copy with these options. */
     public Field from(List<Option> choices) {
         return new Field(var, kind, label, required, values, choices);
     }

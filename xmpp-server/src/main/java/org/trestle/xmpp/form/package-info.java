@@ -1,6 +1,5 @@
 /**
- * Data forms (XEP-0004): what is asked and answered in fields. Decides which forms are legal; what a field means is its
- * user's business. Imports xml.
+ * Parses, validates and builds data forms (XEP-0004). Callers interpret the fields. This package imports {@code xml}.
  */
 @NullMarked
 package org.trestle.xmpp.form;

@@ -2,7 +2,7 @@ package org.trestle.xmpp.jid;
 
 import org.jspecify.annotations.Nullable;
 
-/** {@code local@domain}: an account, a room, or whatever else a domain calls by name. */
+/** A JID of the form {@code local@domain}, such as an account or a room. */
 public final class BareJid implements Jid {
     private final String local;
     private final String domain;
@@ -14,7 +14,7 @@ public final class BareJid implements Jid {
         this.text = local + '@' + domain;
     }
 
-    /** @throws IllegalArgumentException when the text is a Jid of another kind, or none */
+    /** @throws IllegalArgumentException if the text is not a JID of this form */
     public static BareJid of(String text) {
         if (Jid.of(text) instanceof BareJid bare) {
             return bare;
@@ -22,12 +22,12 @@ public final class BareJid implements Jid {
         throw new IllegalArgumentException("'" + text + "' is not of the form local@domain");
     }
 
-    /** Joins two parts, each put into canonical form first; throws IllegalArgumentException when one is not legal. */
+    /** Canonicalizes and joins the two parts. Throws IllegalArgumentException if either is invalid. */
     public static BareJid of(String local, String domain) {
         return new BareJid(JidParser.local(local), JidParser.domain(domain));
     }
 
-    /** This account with a resource, put into canonical form; throws IllegalArgumentException when it is not legal. */
+    /** Returns this JID with a canonicalized resource. Throws IllegalArgumentException if the resource is invalid. */
     public FullJid withResource(String resource) {
         return new FullJid(this, JidParser.resource(resource));
     }

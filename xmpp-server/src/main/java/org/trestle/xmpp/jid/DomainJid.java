@@ -2,7 +2,7 @@ package org.trestle.xmpp.jid;
 
 import org.jspecify.annotations.Nullable;
 
-/** {@code domain} or {@code domain/resource}: a server, a component, or a part of one. */
+/** A JID of the form {@code domain} or {@code domain/resource}: a server, a component, or a resource of one. */
 public final class DomainJid implements Jid {
     private final String domain;
     private final @Nullable String resource;
@@ -14,7 +14,7 @@ public final class DomainJid implements Jid {
         this.text = resource == null ? domain : domain + '/' + resource;
     }
 
-    /** @throws IllegalArgumentException when the text is a Jid of another kind, or none */
+    /** @throws IllegalArgumentException if the text is not a JID of this form */
     public static DomainJid of(String text) {
         if (Jid.of(text) instanceof DomainJid domain) {
             return domain;

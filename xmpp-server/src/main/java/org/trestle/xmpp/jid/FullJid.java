@@ -3,7 +3,7 @@ package org.trestle.xmpp.jid;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@code local@domain/resource}: one connected session of an account, or an occupant of a room. */
+/** A JID of the form {@code local@domain/resource}: a session of an account, or an occupant of a room. */
 public final class FullJid implements Jid {
     private final BareJid bareJid;
     private final String resource;
@@ -16,7 +16,7 @@ public final class FullJid implements Jid {
         this.text = bareJid.toString() + '/' + resource;
     }
 
-    /** @throws IllegalArgumentException when the text is a Jid of another kind, or none */
+    /** @throws IllegalArgumentException if the text is not a JID of this form */
     public static FullJid of(String text) {
         if (Jid.of(text) instanceof FullJid full) {
             return full;
@@ -24,7 +24,7 @@ public final class FullJid implements Jid {
         throw new IllegalArgumentException("'" + text + "' is not of the form local@domain/resource");
     }
 
-    /** Its text as the one who writes stanzas wants it, made once. Shared: never to be changed. */
+    /** Returns the cached encoding of this JID for the stanza writer. The array is shared and must not be modified. */
     public byte[] written(Function<String, byte[]> how) {
         byte[] known = written;
         if (known == null) {

@@ -2,11 +2,11 @@ package org.trestle.xmpp.jid;
 
 import io.netty.util.NetUtil;
 
-/** The address literals that a domain part may be (RFC 7622 3.2, RFC 3986 3.2.2); IPv4 reads as any other host name. */
+/** Parses IP literals in a domainpart (RFC 7622 3.2, RFC 3986 3.2.2). An IPv4 address is parsed like a host name. */
 final class IpLiteral {
     private IpLiteral() {}
 
-    /** An IPv6 address in brackets, in the canonical text of RFC 5952. */
+    /** Returns a bracketed IPv6 address in the canonical form of RFC 5952. */
     static String bracketed(String domain) {
         int last = domain.length() - 1;
         if (domain.charAt(last) != ']' || domain.indexOf('%') >= 0) {

@@ -3,26 +3,27 @@ package org.trestle.xmpp.jid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An address (RFC 7622), always in canonical form, so that two Jids are equal exactly when their texts are. Immutable.
+ * An immutable XMPP address (RFC 7622). It is always canonical, so two JIDs are equal exactly when their strings are.
  *
- * <p>{@code local@domain} is a {@link BareJid}, {@code local@domain/resource} a {@link FullJid}, and {@code domain} or
- * {@code domain/resource} a {@link DomainJid}.
+ * <p>{@code local@domain} is a {@link BareJid}, {@code local@domain/resource} is a {@link FullJid}, and {@code domain}
+ * or {@code domain/resource} is a {@link DomainJid}.
  */
 public sealed interface Jid permits BareJid, FullJid, DomainJid {
 
-    /** The longest part, in bytes of UTF-8 (RFC 7622 3.1). */
+    /** The maximum size of each part in UTF-8 (RFC 7622 3.1). */
     int MAX_PART_BYTES = 1023;
 
     /**
-     * The Jid that this text says.
+     * Parses a JID.
      *
-     * @throws IllegalArgumentException when it is not a Jid; the message says which part is wrong and why
+     * @throws IllegalArgumentException if the text is not a valid JID; the message names the invalid part and the
+     *     reason
      */
     static Jid of(String text) {
         return JidParser.SHARED.parse(text);
     }
 
-    /** The Jid that this text says, or null when it is not a Jid. */
+    /** Parses a JID, or returns null if the text is not a valid JID. */
     static @Nullable Jid parse(String text) {
         try {
             return of(text);
@@ -31,25 +32,27 @@ public sealed interface Jid permits BareJid, FullJid, DomainJid {
         }
     }
 
-    /** The canonical text of a domain: lower case, Unicode labels, an IPv4 address, or an IPv6 address in brackets. */
+    /**
+     * Returns the canonical form of a domain: lower-case Unicode labels, an IPv4 address, or a bracketed IPv6 address.
+     */
     static String canonicalDomain(String domain) {
         return JidParser.domain(domain);
     }
 
     String domain();
 
-    /** The part before the at sign, or null when there is none. */
+    /** Returns the localpart, or null if there is none. */
     @Nullable
     String local();
 
-    /** The part after the slash, or null when there is none. */
+    /** Returns the resourcepart, or null if there is none. */
     @Nullable
     String resource();
 
-    /** This address without its resource. */
+    /** Returns this address without its resource. */
     Jid bare();
 
-    /** The canonical text. */
+    /** Returns the canonical string. */
     @Override
     String toString();
 }

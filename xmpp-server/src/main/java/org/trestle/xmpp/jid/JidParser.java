@@ -10,12 +10,12 @@ import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.prep.UnicodeDomain;
 
 /**
- * Text to Jid: splits (RFC 7622 3.1), then prepares and enforces each part. Plain ASCII, which is nearly all of it, needs
- * neither PRECIS nor IDNA.
+ * Parses JIDs by splitting them (RFC 7622 3.1) and then preparing and enforcing each part. Nearly all JIDs are plain
+ * ASCII, which needs neither PRECIS nor IDNA.
  *
- * <p>A stream names the same few peers again and again, so results are kept in a table of {@value #CACHE_SLOTS} slots in
- * which a newer text simply takes the slot of an older one. Long texts are not kept, which bounds the table at about
- * 8 MiB. Races between threads are harmless: every entry is immutable and checked against its text.
+ * <p>Streams repeat the same few addresses, so results are kept in a direct-mapped cache of {@value #CACHE_SLOTS}
+ * slots. Long strings are not cached, which limits the cache to about 8 MiB. Races are harmless, because entries are
+ * immutable and are checked against the input.
  */
 final class JidParser {
     static final int CACHE_SLOTS = 8192;
@@ -58,7 +58,7 @@ final class JidParser {
         return resource == null ? bare : new FullJid(bare, resource);
     }
 
-    /** RFC 7622 3.3: UsernameCaseMapped, and none of the characters that would read as structure. */
+    /** Applies the UsernameCaseMapped profile and rejects the delimiter characters (RFC 7622 3.3). */
     static String local(String part) {
         requireLength(part, "local part");
         boolean ascii = true;
@@ -77,7 +77,7 @@ final class JidParser {
         return enforced(Prepared::username, part, "local part");
     }
 
-    /** RFC 7622 3.4: OpaqueString, with what is in the names of people besides. */
+    /** Applies the OpaqueString profile (RFC 7622 3.4), extended by characters that occur in personal names. */
     static String resource(String part) {
         requireLength(part, "resource");
         for (int i = 0; i < part.length(); i++) {
@@ -92,7 +92,7 @@ final class JidParser {
         return part;
     }
 
-    /** RFC 7622 3.2: Unicode labels in lower case, or an address; a trailing dot is dropped. */
+    /** Returns lower-case Unicode labels or an IP address, without a trailing dot (RFC 7622 3.2). */
     static String domain(String part) {
         String domain = part.endsWith(".") ? part.substring(0, part.length() - 1) : part;
         requireLength(domain, "domain");
@@ -117,7 +117,7 @@ final class JidParser {
         return lower;
     }
 
-    /** RFC 1034's lengths, for labels of ASCII; IDNA has checked the others. */
+    /** Checks the label rules of RFC 1034 for ASCII labels. IDNA has already checked the others. */
     private static void requireLabels(String domain) {
         int start = 0;
         while (start <= domain.length()) {
@@ -136,7 +136,7 @@ final class JidParser {
         }
     }
 
-    /** The underscore is no letter of a host name, but names in use have it. */
+    /** The underscore is not valid in host names, but it is accepted because existing domains use it. */
     private static boolean isLetterOfAHostName(char c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')
@@ -161,7 +161,7 @@ final class JidParser {
         if (part.isEmpty()) {
             throw illegal(what, "it is empty");
         }
-        // No UTF-8 is shorter than its count of chars, and none is longer than three times that.
+        // UTF-8 needs between one and three bytes per char, so most strings need not be encoded.
         if (part.length() * 3 > Jid.MAX_PART_BYTES
                 && (part.length() > Jid.MAX_PART_BYTES
                         || part.getBytes(StandardCharsets.UTF_8).length > Jid.MAX_PART_BYTES)) {
@@ -170,7 +170,7 @@ final class JidParser {
     }
 
     static IllegalArgumentException illegal(String what, String why) {
-        return new IllegalArgumentException("not a Jid: the " + what + " is not legal, " + why);
+        return new IllegalArgumentException("not a JID: the " + what + " is not legal, " + why);
     }
 
     private static String name(char c) {

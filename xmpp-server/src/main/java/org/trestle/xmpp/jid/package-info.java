@@ -1,6 +1,4 @@
-/**
- * Addresses of XMPP (RFC 7622): decides what a legal Jid is and what its canonical text is. Imports {@code auth.prep}.
- */
+/** Validates and canonicalizes XMPP addresses (RFC 7622). This package imports {@code auth.prep}. */
 @NullMarked
 package org.trestle.xmpp.jid;
 

@@ -3,17 +3,20 @@ package org.trestle.xmpp.stanza;
 import java.util.Set;
 import org.trestle.xmpp.xml.Element;
 
-/** Messages that only say what somebody is doing at the moment (XEP-0085): not worth keeping for later. */
+/** Recognizes messages that contain only chat state notifications (XEP-0085), which are not worth storing. */
 public final class ChatStates {
     /** The namespace of chat states. */
     public static final String NAMESPACE = "http://jabber.org/protocol/chatstates";
 
-    /** What alone makes no message: chat states, ids (XEP-0359), hints (XEP-0334), delays (XEP-0203). */
+    /**
+     * The namespaces that are not content in themselves: chat states, stanza IDs (XEP-0359), hints (XEP-0334) and
+     * delays (XEP-0203).
+     */
     private static final Set<String> FLEETING = Set.of(NAMESPACE, "urn:xmpp:sid:0", "urn:xmpp:hints", "urn:xmpp:delay");
 
     private ChatStates() {}
 
-    /** Whether there is nothing else in a message; also when there is nothing in it at all. */
+    /** Whether a message has no other content. This is also true for an empty message. */
     public static boolean areAll(Iterable<Element> content) {
         for (Element child : content) {
             if (!FLEETING.contains(child.namespace()) && !child.name().equals("thread")) {

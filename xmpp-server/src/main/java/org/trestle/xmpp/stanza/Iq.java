@@ -6,9 +6,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A request or an answer (RFC 6120 8.2.3); always has an id.
+ * An IQ request or response (RFC 6120 8.2.3).
  *
- * @param id empty only when this answers a request without one, which is wrong: then the answer has none either
+ * @param id empty only for an invalid request without an ID and for the error response to it, which then omits the
+ *     attribute
  */
 public record Iq(
         Type type,
@@ -18,7 +19,7 @@ public record Iq(
         @Nullable String lang,
         Payload content) implements Stanza {
 
-    /** RFC 6120 8.2.3. */
+    /** The IQ types (RFC 6120 8.2.3). */
     public enum Type {
         GET,
         SET,
@@ -27,7 +28,7 @@ public record Iq(
 
         private final String text = name().toLowerCase(Locale.ROOT);
 
-        /** Null when the text is no type. */
+        /** Returns null for an unknown type. */
         static @Nullable Type of(@Nullable String text) {
             for (Type type : values()) {
                 if (type.text.equals(text)) {
@@ -38,12 +39,12 @@ public record Iq(
         }
     }
 
-    /** A request. */
+    /** Creates a request. */
     public static Iq of(Type type, @Nullable Jid from, @Nullable Jid to, String id, Element... content) {
         return new Iq(type, to, from, id, null, Payload.of(content));
     }
 
-    /** The answer to this request, with sender and receiver swapped. */
+    /** Returns the result for this request, with sender and recipient swapped. */
     public Iq result(Element... content) {
         return new Iq(Type.RESULT, from, to, id, null, Payload.of(content));
     }

@@ -14,7 +14,7 @@ public record Message(
         @Nullable String lang,
         Payload content) implements Stanza {
 
-    /** RFC 6121 5.2.2. An unknown or missing type is {@link #NORMAL}. */
+    /** The message types (RFC 6121 5.2.2). An unknown or missing type is {@link #NORMAL}. */
     public enum Type {
         NORMAL,
         CHAT,
@@ -36,12 +36,14 @@ public record Message(
         }
     }
 
-    /** A message with these elements, without an id. */
+    /** Creates a message with these children and no ID. */
     public static Message of(Type type, @Nullable Jid from, @Nullable Jid to, Element... content) {
         return new Message(type, to, from, null, null, Payload.of(content));
     }
 
-    /** Many get this one, each {@linkplain #withTo with his address}: all the rest of it is written only once. */
+    /**
+     * Prepares this message for a broadcast by serializing everything except the {@linkplain #withTo recipient} once.
+     */
     public void forMany() {
         if (content.written() == null && !content.isEmpty()) {
             content.written(StanzaWriter.written(this));

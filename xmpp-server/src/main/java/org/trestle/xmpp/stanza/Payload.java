@@ -12,8 +12,8 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * What is between the tags of a stanza: bytes, and a tree once somebody has asked for it. Equal when the bytes are. Any
- * thread; parsing twice at the same time is harmless.
+ * The content of a stanza, stored as bytes and parsed on demand. Two payloads are equal if their bytes are.
+ * Thread-safe; concurrent parsing is harmless.
  */
 public final class Payload {
     public static final Payload EMPTY = new Payload(new byte[0]);
@@ -35,7 +35,7 @@ public final class Payload {
         this.bytes = bytes;
     }
 
-    /** Bytes that are known to be well-formed content; the caller gives them away. */
+    /** Wraps well-formed content, and takes ownership of the array. */
     public static Payload of(byte[] wellFormed) {
         return wellFormed.length == 0 ? EMPTY : new Payload(wellFormed);
     }
@@ -50,12 +50,12 @@ public final class Payload {
         return payload;
     }
 
-    /** Shared: never to be changed. */
+    /** Returns the shared array, which must not be modified. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** The message that it is in, when that is for many. */
+    /** Returns the serialized message if this payload is part of a broadcast, and null otherwise. */
     @Nullable
     Written written() {
         return written;
@@ -69,7 +69,7 @@ public final class Payload {
         return bytes.length == 0;
     }
 
-    /** The elements, parsed at the first call; names without a namespace of their own are in {@code jabber:client}. */
+    /** Returns the child elements, parsing them on demand. The default namespace is {@code jabber:client}. */
     public List<Element> elements() {
         List<Element> parsed = cached();
         if (parsed == null) {
@@ -141,19 +141,19 @@ public final class Payload {
         return new Payload(all);
     }
 
-    /** The local name of the first element without parsing what is in it, or null when there is no element. */
+    /** Returns the local name of the first element without parsing its content, or null if there is no element. */
     public @Nullable String firstName() {
         Element first = first();
         return first == null ? null : first.name();
     }
 
-    /** The namespace of the first element without parsing what is in it, or null when there is no element. */
+    /** Returns the namespace of the first element without parsing its content, or null if there is no element. */
     public @Nullable String firstNamespace() {
         Element first = first();
         return first == null ? null : first.namespace();
     }
 
-    /** The first element; empty inside when nobody has asked for the whole yet. */
+    /** Returns the first element, which may lack its children unless the payload has already been parsed. */
     private @Nullable Element first() {
         List<Element> parsed = cached();
         if (parsed != null) {
@@ -172,13 +172,13 @@ public final class Payload {
         return Arrays.hashCode(bytes);
     }
 
-    /** The length only: what people write to each other is in no log. */
+    /** Returns only the length, because message content must never be logged. */
     @Override
     public String toString() {
         return bytes.length + " bytes";
     }
 
-    /** The XML itself. */
+    /** Returns the content as an XML string. */
     public String xml() {
         return new String(bytes, StandardCharsets.UTF_8);
     }

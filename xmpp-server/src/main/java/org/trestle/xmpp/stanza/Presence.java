@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
-/** A presence (RFC 6121 4). */
+/** A presence stanza (RFC 6121 4). */
 public record Presence(
         Type type,
         @Nullable Jid to,
@@ -14,9 +14,9 @@ public record Presence(
         @Nullable String lang,
         Payload content) implements Stanza {
 
-    /** RFC 6121 4.7.1. */
+    /** The presence types (RFC 6121 4.7.1). */
     public enum Type {
-        /** No attribute {@code type}: the sender is there. */
+        /** The stanza has no {@code type} attribute, which means that the sender is available. */
         AVAILABLE,
         UNAVAILABLE,
         ERROR,
@@ -28,7 +28,7 @@ public record Presence(
 
         private final String text = name().toLowerCase(Locale.ROOT);
 
-        /** Null when the text is no type. */
+        /** Returns null for an unknown type. */
         static @Nullable Type of(@Nullable String text) {
             if (text == null) {
                 return AVAILABLE;
@@ -42,7 +42,7 @@ public record Presence(
         }
     }
 
-    /** A presence with these elements, without an id. */
+    /** Creates a presence with these children and no ID. */
     public static Presence of(Type type, @Nullable Jid from, @Nullable Jid to, Element... content) {
         return new Presence(type, to, from, null, null, Payload.of(content));
     }

@@ -2,22 +2,27 @@ package org.trestle.xmpp.stanza;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a first-level element turned out to be. */
+/** The result of parsing a first-level element as a stanza. */
 public sealed interface Reading {
 
-    /** A stanza. */
+    /** A valid stanza. */
     record Valid(Stanza stanza) implements Reading {}
 
     /**
      * A stanza that cannot be processed.
      *
-     * @param reply the error to send back on the same stream, or null when none is due
+     * @param reply the error to return on the same stream, or null if none must be sent
      */
     record Refused(@Nullable Stanza reply) implements Reading {}
 
-    /** Its {@code from} is no Jid: the stream ends with {@code invalid-from} (RFC 6120 4.9.3.9). */
+    /**
+     * The {@code from} attribute is not a valid JID, so the stream is closed with {@code invalid-from} (RFC 6120
+     * 4.9.3.9).
+     */
     record BadSender() implements Reading {}
 
-    /** No stanza of this stream: the stream ends with {@code unsupported-stanza-type} (RFC 6120 4.9.3.24). */
+    /**
+     * The element is not a stanza, so the stream is closed with {@code unsupported-stanza-type} (RFC 6120 4.9.3.24).
+     */
     record Unknown() implements Reading {}
 }

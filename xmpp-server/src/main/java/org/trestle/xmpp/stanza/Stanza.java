@@ -7,15 +7,15 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A message, presence or iq (RFC 6120 8). Immutable. Its default namespace is that of the stream that it is on
- * ({@code jabber:client}, {@code jabber:component:accept}), so it can go from one stream to another without a change.
+ * An immutable message, presence or IQ (RFC 6120 8). It inherits the default namespace of its stream
+ * ({@code jabber:client} or {@code jabber:component:accept}), so it can be forwarded between streams unchanged.
  */
 public sealed interface Stanza permits Message, Presence, Iq {
 
-    /** {@code message}, {@code presence} or {@code iq}. */
+    /** Returns {@code message}, {@code presence} or {@code iq}. */
     String name();
 
-    /** The value of the attribute {@code type} as it is written, or null when there is none to write. */
+    /** Returns the value of the {@code type} attribute, or null if the attribute is omitted. */
     @Nullable
     String typeText();
 
@@ -28,23 +28,23 @@ public sealed interface Stanza permits Message, Presence, Iq {
     @Nullable
     String id();
 
-    /** The language of the texts in it ({@code xml:lang}), or null. */
+    /** Returns the value of {@code xml:lang}, or null. */
     @Nullable
     String lang();
 
-    /** What is between the tags. */
+    /** Returns the content between the stanza's tags. */
     Payload content();
 
-    /** The same stanza from another sender. */
+    /** Returns a copy with a different sender. */
     Stanza withFrom(@Nullable Jid from);
 
-    /** The same stanza to another receiver. */
+    /** Returns a copy with a different recipient. */
     Stanza withTo(@Nullable Jid to);
 
     /** Whether this is an error stanza, which must never be answered with another (RFC 6120 8.3.1). */
     boolean isError();
 
-    /** The bytes between the tags, exactly as they are on the wire. Shared: never to be changed. */
+    /** Returns the content exactly as it is on the wire. The array is shared and must not be modified. */
     default byte[] payload() {
         return content().bytes();
     }
@@ -54,27 +54,27 @@ public sealed interface Stanza permits Message, Presence, Iq {
         return Footprint.of(this);
     }
 
-    /** The elements directly in this stanza; parsed at the first call. */
+    /** Returns the child elements, parsing them on demand. */
     default List<Element> children() {
         return content().elements();
     }
 
-    /** The first element of this name directly in this stanza, or null. */
+    /** Returns the first child element with this name and namespace, or null. */
     default @Nullable Element child(String name, String namespace) {
         return content().child(name, namespace);
     }
 
-    /** The whole stanza as a tree, in {@code jabber:client}. */
+    /** Returns the whole stanza as a tree in {@code jabber:client}. */
     default Element element() {
         return StanzaWriter.element(this);
     }
 
-    /** Appends the stanza as XML for the middle of a stream, which has declared its namespace. */
+    /** Appends the stanza as XML without a namespace declaration, for a stream whose header declares it. */
     default void encode(ByteBuf out) {
         StanzaWriter.write(this, out, false);
     }
 
-    /** Appends the stanza as XML that stands on its own, in {@code jabber:client}. */
+    /** Appends the stanza as a separate XML document in {@code jabber:client}. */
     default void encodeAlone(ByteBuf out) {
         StanzaWriter.write(this, out, true);
     }

@@ -6,18 +6,19 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Stanzas as other nodes get them: one byte of kind and type, one that says which of id, language and addresses there are, these
- * texts, and the content to the end. Numbers have 7 bits a byte, the lowest first; a text has its length before it. What does not
- * decode throws {@link IllegalArgumentException} or {@link IndexOutOfBoundsException}.
+ * The binary encoding of stanzas between nodes. It consists of a byte for kind and type, a byte of flags for the
+ * presence of ID, language and addresses, those strings, and the payload up to the end. Numbers are varints with the
+ * lowest 7 bits first, and strings are prefixed with their length. Malformed input causes an
+ * {@link IllegalArgumentException} or an {@link IndexOutOfBoundsException}.
  */
-// The order of the types is part of the form: whoever changes it changes what nodes of another release read.
+// The ordinals of the types are part of the encoding, so reordering them breaks compatibility with other releases.
 @SuppressWarnings("EnumOrdinal")
 public final class StanzaBytes {
     private static final int HAS_ID = 1;
     private static final int HAS_LANG = 2;
     private static final int HAS_TO = 4;
     private static final int HAS_FROM = 8;
-    /** No text is longer, because no stanza is. */
+    /** No string can be longer, because no stanza can. */
     private static final int MAX_TEXT = 1 << 20;
 
     private static final Message.Type[] MESSAGE_TYPES = Message.Type.values();
@@ -56,7 +57,7 @@ public final class StanzaBytes {
         return stanza(kindAndType, to, from, id, lang, rest(in));
     }
 
-    /** What is left to read, as the content of a stanza. */
+    /** Reads the remaining bytes as a stanza's payload. */
     public static Payload rest(ByteBuf in) {
         byte[] bytes = new byte[in.readableBytes()];
         in.readBytes(bytes);
@@ -85,7 +86,7 @@ public final class StanzaBytes {
             case 0 -> new Message(MESSAGE_TYPES[type], to, from, id, lang, payload);
             case 1 -> new Presence(PRESENCE_TYPES[type], to, from, id, lang, payload);
             case 2 -> new Iq(IQ_TYPES[type], to, from, id == null ? "" : id, lang, payload);
-            default -> throw new IllegalArgumentException("stanza of kind " + (kindAndType >> 4));
+            default -> throw new IllegalArgumentException("unknown stanza kind " + (kindAndType >> 4));
         };
     }
 
@@ -104,7 +105,7 @@ public final class StanzaBytes {
         return in.readCharSequence((int) length, StandardCharsets.UTF_8).toString();
     }
 
-    /** {@code value} is not negative. */
+    /** Writes a varint. {@code value} must not be negative. */
     public static void number(ByteBuf out, long value) {
         long rest = value;
         while (rest > 0x7f) {

@@ -7,11 +7,11 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Why a stanza was not processed (RFC 6120 8.3).
+ * A stanza error (RFC 6120 8.3).
  *
- * @param type what the sender can do about it
- * @param text words for people, in English, or null
- * @param application a more exact condition of an application (RFC 6120 8.3.4), or null
+ * @param type how the sender can react
+ * @param text a human-readable English description, or null
+ * @param application an application-specific condition (RFC 6120 8.3.4), or null
  */
 public record StanzaError(
         Type type,
@@ -19,7 +19,7 @@ public record StanzaError(
         @Nullable String text,
         @Nullable Element application) {
 
-    /** RFC 6120 8.3.2. */
+    /** The error types (RFC 6120 8.3.2). */
     public enum Type {
         AUTH,
         CANCEL,
@@ -28,7 +28,7 @@ public record StanzaError(
         WAIT
     }
 
-    /** RFC 6120 8.3.3, each with the type that is usual for it. */
+    /** The defined conditions (RFC 6120 8.3.3), each with its usual type. */
     public enum Condition {
         BAD_REQUEST(Type.MODIFY),
         CONFLICT(Type.CANCEL),
@@ -60,25 +60,25 @@ public record StanzaError(
             this.usual = usual;
         }
 
-        /** The name of the element that says it. */
+        /** Returns the name of the condition's XML element. */
         public String elementName() {
             return element;
         }
     }
 
-    /** The condition with its usual type and no words. */
+    /** Creates an error with the condition's usual type and no text. */
     public static StanzaError of(Condition condition) {
         return new StanzaError(condition.usual, condition, null, null);
     }
 
-    /** The condition with its usual type. */
+    /** Creates an error with the condition's usual type. */
     public static StanzaError of(Condition condition, String text) {
         return new StanzaError(condition.usual, condition, text, null);
     }
 
     /**
-     * The error stanza that answers this one, with sender and receiver swapped; null when none is due: errors are never
-     * answered, nor are results (RFC 6120 8.3.1). What was in the stanza is not sent back.
+     * Returns the error reply to a stanza, with sender and recipient swapped and without the original payload. Returns
+     * null for errors and IQ results, which are never answered (RFC 6120 8.3.1).
      */
     public @Nullable Stanza error(Stanza stanza) {
         if (stanza.isError()) {
@@ -94,7 +94,7 @@ public record StanzaError(
         return new Presence(Presence.Type.ERROR, stanza.from(), stanza.to(), stanza.id(), null, content);
     }
 
-    /** The element {@code error} in {@code jabber:client}. */
+    /** Returns the {@code error} element in {@code jabber:client}. */
     public Element element() {
         Element.Builder error = Element.of("error", Namespaces.CLIENT)
                 .attribute("type", type.name().toLowerCase(Locale.ROOT))

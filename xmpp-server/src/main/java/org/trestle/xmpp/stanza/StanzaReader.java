@@ -9,18 +9,18 @@ import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** First-level elements to stanzas, for one stream: looks at the start tag only (RFC 6120 8.1, 8.2). */
+/** Converts the first-level elements of one stream to stanzas. It inspects only the start tag (RFC 6120 8.1, 8.2). */
 public final class StanzaReader {
     private static final StanzaError BAD_TO =
-            StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'to' is not a Jid");
+            StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'to' is not a valid JID");
     private static final StanzaError BAD_FROM =
-            StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'from' is not a Jid");
+            StanzaError.of(StanzaError.Condition.JID_MALFORMED, "the attribute 'from' is not a valid JID");
     private static final StanzaError BAD_TYPE =
             StanzaError.of(StanzaError.Condition.BAD_REQUEST, "the attribute 'type' is missing or unknown");
     private static final StanzaError NO_ID =
             StanzaError.of(StanzaError.Condition.BAD_REQUEST, "an iq needs the attribute 'id'");
     private static final StanzaError NO_CHILD =
-            StanzaError.of(StanzaError.Condition.BAD_REQUEST, "an iq of type get or set needs an element in it");
+            StanzaError.of(StanzaError.Condition.BAD_REQUEST, "an iq of type get or set needs a child element");
 
     /** No language tag is longer. A longer value in a stream header is ignored, since it would be kept and added to every stanza. */
     private static final int MAX_STREAM_LANG_CHARS = 64;
@@ -34,17 +34,18 @@ public final class StanzaReader {
     }
 
     /**
-     * For the stream of a client.
+     * Creates a reader for a client stream.
      *
-     * @param lang the language of the stream's header, which its stanzas have unless they say otherwise (RFC 6120 8.1.5)
+     * @param lang the language in the stream header, which is the default for its stanzas (RFC 6120 8.1.5)
      */
     public static StanzaReader ofClient(@Nullable String lang) {
         return new StanzaReader(false, lang);
     }
 
     /**
-     * For the stream of a component. Many write the namespace of clients into their stanzas, which says the same. All that a
-     * component may get wrong in a sender are names of its own: that refuses a stanza and not the stream.
+     * Creates a reader for a component stream. It also accepts the client namespace, which many components use. An
+     * invalid sender can only concern the component's own addresses, so it causes a stanza error instead of a stream
+     * error.
      */
     public static StanzaReader ofComponent(@Nullable String lang) {
         return new StanzaReader(true, lang);
@@ -120,8 +121,8 @@ public final class StanzaReader {
     }
 
     /**
-     * The content as it came. Only when the stanza has a prefix and its inside another default namespace (RFC 6120 4.8.4),
-     * the bytes would mean something else on another stream and are written anew.
+     * Returns the original bytes, unless the stanza has a prefix and a different default namespace (RFC 6120 4.8.4).
+     * Such content is serialized again, because it would change its meaning on another stream.
      */
     private static Payload payload(Token.Child child) {
         String content = child.tag().namespace();
@@ -132,7 +133,7 @@ public final class StanzaReader {
         return Payload.of(XmlWriter.bytes(elements, content));
     }
 
-    /** The names that a stanza can have in its stream, for telling it from anything else. */
+    /** Whether this is the local name of a stanza. */
     public static boolean isStanzaName(String name) {
         return name.equals("message") || name.equals("presence") || name.equals("iq");
     }

@@ -12,7 +12,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.XmlBytes;
 
-/** Stanza to wire: a start tag of the addressing attributes, then the payload byte by byte. */
+/** Serializes a stanza by writing a new start tag and copying the payload unchanged. */
 final class StanzaWriter {
     private static final byte[] DECLARATION = ascii(" xmlns='" + Namespaces.CLIENT + "'");
     private static final byte[] TO = ascii(" to=");
@@ -66,7 +66,7 @@ final class StanzaWriter {
         return new Written(message, before, ByteBufUtil.getBytes(out));
     }
 
-    /** All that follows the receiver's address. */
+    /** Writes everything that follows the recipient's address. */
     private static void behind(XmlBytes xml, ByteBuf out, Stanza stanza, Tags tags) {
         byte[] payload = stanza.payload();
         attribute(xml, out, ID, id(stanza));
@@ -97,13 +97,13 @@ final class StanzaWriter {
         return element.build();
     }
 
-    /** RFC 6120 8.1.3: an error has the id of its request, so it has none when that had none. */
+    /** An error has the ID of its request, so it has none if the request had none (RFC 6120 8.1.3). */
     private static @Nullable String id(Stanza stanza) {
         String id = stanza.id();
         return id == null || id.isEmpty() ? null : id;
     }
 
-    /** Those of sessions and occupants are written again and again. */
+    /** The encoding of a full JID is cached, because the addresses of sessions and occupants are written repeatedly. */
     private static void address(XmlBytes xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
         if (jid instanceof FullJid full) {
             xml.raw(out, name);

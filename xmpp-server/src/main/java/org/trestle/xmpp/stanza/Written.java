@@ -1,15 +1,17 @@
 package org.trestle.xmpp.stanza;
 
 /**
- * A message for many as it is on the wire. The bytes are shared: never to be changed.
+ * A broadcast message that has been serialized except for its recipient. The arrays are shared and must not be
+ * modified.
  *
- * @param before from its name up to the receiver's address
- * @param behind from there to its end
+ * @param before the bytes between the element name and the recipient's address
+ * @param behind the bytes after the recipient's address
  */
 record Written(Message message, byte[] before, byte[] behind) {
 
-    /** Whether a stanza with the same content differs by its receiver at most. */
-    @SuppressWarnings("ReferenceEquality") // what is only equal is written anew
+    /** Whether a stanza with the same payload differs from this message only in its recipient. */
+    @SuppressWarnings(
+            "ReferenceEquality") // A stanza whose fields are equal but not identical is simply serialized again.
     boolean isOf(Stanza stanza) {
         return stanza instanceof Message other
                 && other.type() == message.type()

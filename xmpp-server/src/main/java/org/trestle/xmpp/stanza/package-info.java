@@ -1,7 +1,7 @@
 /**
- * The three stanzas of XMPP (RFC 6120 8) and their errors: decides how a stanza is read from and written to the wire. What
- * is in a stanza stays the bytes that came until somebody asks for an element. Imports {@code jid} and {@code xml}; of
- * netty only buffers.
+ * The three XMPP stanzas (RFC 6120 8), their errors, and their parsing and serialization. A stanza's content remains in
+ * its original bytes until a caller asks for an element. This package imports {@code jid} and {@code xml}, and only
+ * buffers from netty.
  */
 @NullMarked
 package org.trestle.xmpp.stanza;

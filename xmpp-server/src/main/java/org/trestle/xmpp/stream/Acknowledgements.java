@@ -8,11 +8,14 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** The elements of stream management (XEP-0198) on one stream: read, judged by {@link StreamManagement}, and written. */
+/**
+ * Parses and writes the stream management elements (XEP-0198) of one stream. {@link StreamManagement} keeps the
+ * counters.
+ */
 final class Acknowledgements {
     static final String REQUEST = "<r xmlns='" + Namespaces.STREAM_MANAGEMENT + "'/>";
 
-    /** The longest identifier of a stream that is looked at, in characters. */
+    /** The maximum length of a resumption ID, in characters. */
     private static final int LONGEST_ID = 4_000;
 
     private final CarriedStream stream;
@@ -21,14 +24,14 @@ final class Acknowledgements {
         this.stream = stream;
     }
 
-    /** What a client asks for with {@code <resume/>}. */
+    /** The attributes of a {@code <resume/>} request. */
     record Resume(String id, int handled) {}
 
     static boolean isOne(StartTag tag) {
         return tag.namespace().equals(Namespaces.STREAM_MANAGEMENT);
     }
 
-    /** XEP-0198 3: what has no place here and now. */
+    /** Sends {@code <failed/>} for a request that cannot be granted (XEP-0198 3). */
     void failed(StanzaError.Condition condition, @Nullable Integer handled) {
         say(Element.of("failed", Namespaces.STREAM_MANAGEMENT)
                 .attribute("h", handled == null ? null : Integer.toUnsignedString(handled))
@@ -36,7 +39,7 @@ final class Acknowledgements {
                         .build()));
     }
 
-    /** An element on a stream that has a resource. */
+    /** Handles a stream management element on a bound stream. */
     void bound(StartTag tag, @Nullable StreamManagement management) {
         if (management == null) {
             failed(StanzaError.Condition.FEATURE_NOT_IMPLEMENTED, null);
@@ -50,7 +53,7 @@ final class Acknowledgements {
         }
     }
 
-    /** How many stanzas of the client were taken. */
+    /** Returns the {@code <a/>} element that acknowledges this many stanzas of the client. */
     static String taken(int count) {
         return "<a xmlns='" + Namespaces.STREAM_MANAGEMENT + "' h='" + Integer.toUnsignedString(count) + "'/>";
     }
@@ -68,7 +71,7 @@ final class Acknowledgements {
         if (!management.isEnabled()) {
             failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
         } else if (count == null) {
-            stream.close(StreamError.of(Condition.INVALID_XML, "the attribute 'h' is to be a number"));
+            stream.close(StreamError.of(Condition.INVALID_XML, "the attribute 'h' must be a number"));
         } else {
             StreamError error = management.acknowledged(count);
             if (error != null) {
@@ -77,12 +80,12 @@ final class Acknowledgements {
         }
     }
 
-    /** XEP-0198 3: at most once on a stream. */
+    /** A client may enable stream management only once per stream (XEP-0198 3). */
     private void enable(StartTag tag, StreamManagement management) {
         StreamManagement.Enabled enabled = management.enable(isTrue(tag.attribute("resume")), seconds(tag));
         if (enabled == null) {
             failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
-            stream.close(StreamError.of(Condition.POLICY_VIOLATION, "stream management is enabled already"));
+            stream.close(StreamError.of(Condition.POLICY_VIOLATION, "stream management is already enabled"));
             return;
         }
         Element.Builder answer = Element.of("enabled", Namespaces.STREAM_MANAGEMENT);
@@ -94,7 +97,7 @@ final class Acknowledgements {
         say(answer);
     }
 
-    /** What is asked for, or null when it makes no sense, which is answered. */
+    /** Parses a resumption request. If it is malformed, sends {@code <failed/>} and returns null. */
     @Nullable
     Resume resume(StartTag tag) {
         String id = tag.attribute("previd");
@@ -120,7 +123,7 @@ final class Acknowledgements {
         return "true".equals(value) || "1".equals(value);
     }
 
-    /** The client's longest time to resume; 0 when it says none. */
+    /** Returns the client's preferred maximum resumption time, or 0 if it states none. */
     private static int seconds(StartTag tag) {
         String max = tag.attribute("max");
         try {

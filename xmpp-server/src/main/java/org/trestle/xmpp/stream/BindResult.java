@@ -3,12 +3,12 @@ package org.trestle.xmpp.stream;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** The answer to a resource binding (RFC 6120 7). */
+/** The result of resource binding (RFC 6120 7). */
 public sealed interface BindResult {
 
-    /** The session is open; from now on {@code listener} gets what the client sends. */
+    /** The session is open, and {@code listener} receives the client's stanzas from now on. */
     record Bound(FullJid jid, StreamListener listener) implements BindResult {}
 
-    /** There is no session; the client may ask again. */
+    /** No session was created. The client may retry. */
     record Refused(StanzaError error) implements BindResult {}
 }

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last answers of one session, because a connection may break before its answer is there (XEP-0124 14.3), and what the client
- * says to have of them (9.2). On the session's loop.
+ * Caches the latest responses of one BOSH session, because a connection may break before its response arrives (XEP-0124
+ * 14.3). Also processes the client's acknowledgements of them (9.2). Confined to the session's event loop.
  */
 final class BoshAnswers {
     private record Answer(long rid, @Nullable String key, byte[] body, long at) {}
@@ -16,7 +16,7 @@ final class BoshAnswers {
     private final int most;
     private final Deque<Answer> answers = new ArrayDeque<>();
 
-    /** {@code most}: of which the client may not know yet. */
+    /** @param most the maximum number of responses that the client may not have received yet */
     BoshAnswers(int most) {
         this.most = most;
     }
@@ -28,7 +28,10 @@ final class BoshAnswers {
         answers.add(new Answer(call.rid(), call.body().attribute("key"), body, now));
     }
 
-    /** Answers a request as before; false when that is not known any more, or when somebody else asks. */
+    /**
+     * Resends the cached response to a repeated request. Returns false if it is no longer cached or the key does not
+     * match.
+     */
     boolean again(BoshWindow.Call call) {
         for (Answer answer : answers) {
             if (answer.rid == call.rid()) {
@@ -40,9 +43,9 @@ final class BoshAnswers {
     }
 
     /**
-     * Forgets what the client has.
+     * Removes the responses that the client has acknowledged.
      *
-     * @return attributes that tell it which one it lacks, and how long ago that was sent; empty when it has all
+     * @return attributes that report the first missing response and its age; empty if none is missing
      */
     String acknowledged(BoshBody request, long now) {
         long last = request.number("ack", request.rid());

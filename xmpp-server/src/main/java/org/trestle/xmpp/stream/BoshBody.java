@@ -11,12 +11,12 @@ import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
-/** The content of one request: an element {@code body} around elements of a stream (XEP-0124 5). */
+/** The content of one BOSH request: a {@code body} element that wraps stream elements (XEP-0124 5). */
 final class BoshBody {
     static final String NAMESPACE = "http://jabber.org/protocol/httpbind";
     static final String XMPP = "urn:xmpp:xbosh";
 
-    /** Numbers have to be exact in every client (XEP-0124 14.1). */
+    /** The largest request ID that every client can represent exactly (XEP-0124 14.1). */
     private static final long LARGEST = (1L << 53) - 1;
 
     private static final int ATTRIBUTE_OVERHEAD_BYTES = 96;
@@ -34,7 +34,7 @@ final class BoshBody {
         this.rid = rid;
     }
 
-    /** Reads the start tag; null when it is none of this protocol, or has no number. */
+    /** Parses the start tag. Returns null if it is not a BOSH body or has no valid request ID. */
     static @Nullable BoshBody read(byte[] content) {
         Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
         tokenizer.append(Unpooled.wrappedBuffer(content));
@@ -65,7 +65,7 @@ final class BoshBody {
         return rid;
     }
 
-    /** A whole number that the client asks for, at most this. */
+    /** Returns an integer attribute, capped at {@code most}, which is also the default. */
     int atMost(String name, int most) {
         return (int) Math.min(number(tag, name, most), most);
     }
@@ -75,12 +75,12 @@ final class BoshBody {
         return tag.attribute(name);
     }
 
-    /** A whole number; {@code other} when there is none. */
+    /** Returns an integer attribute, or {@code other} if it is missing or malformed. */
     long number(String name, long other) {
         return number(tag, name, other);
     }
 
-    /** Whether the client will be silent for a while, as long as it may (XEP-0124 10). */
+    /** Whether the client requests a pause of a permitted length (XEP-0124 10). */
     boolean pauses() {
         long seconds = number("pause", 0);
         return seconds > 0 && seconds <= BoshTerms.PAUSE;
@@ -90,7 +90,7 @@ final class BoshBody {
         return "terminate".equals(tag.attribute("type"));
     }
 
-    /** Whether it opens the stream anew (XEP-0206 5). */
+    /** Whether the request restarts the stream (XEP-0206 5). */
     boolean restarts() {
         return "true".equals(xmpp("restart")) || "1".equals(xmpp("restart"));
     }
@@ -104,7 +104,7 @@ final class BoshBody {
         return null;
     }
 
-    /** It opens the stream: its header comes first. */
+    /** Marks this request as opening the stream, so that its first token is a stream header. */
     BoshBody opens() {
         headerDue = true;
         return this;
@@ -114,12 +114,12 @@ final class BoshBody {
         tokenizer.withLimits(limits);
     }
 
-    /** Whether nothing was in it, once it is over. */
+    /** Whether the body had no child elements. Valid once the body has been read completely. */
     boolean isEmpty() {
         return empty;
     }
 
-    /** What it says to the stream; null when that was all. */
+    /** Returns the next stream token, or null at the end of the body. */
     @Nullable
     Token next(@Nullable String domain) {
         if (headerDue) {
@@ -140,10 +140,12 @@ final class BoshBody {
         }
         return token != null
                 ? token
-                : new Token.Violation(Token.Rule.NOT_WELL_FORMED, "a request holds one whole element");
+                : new Token.Violation(Token.Rule.NOT_WELL_FORMED, "a request must contain one complete element");
     }
 
-    /** As the header of a TCP stream has it; what is opened anew need not repeat everything. */
+    /**
+     * Builds the attributes of an equivalent TCP stream header. A restart request may omit the domain and the version.
+     */
     private List<Attribute> header(@Nullable String domain) {
         List<Attribute> attributes = new ArrayList<>();
         String to = tag.attribute("to");

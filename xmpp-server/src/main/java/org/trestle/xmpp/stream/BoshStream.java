@@ -21,8 +21,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 
 /**
- * Carries a stream in requests and their answers (XEP-0124, XEP-0206). There is no connection: a request waits here until there is
- * something to say, and the session is lost when none has come for a while.
+ * Transports a stream in HTTP requests and responses (XEP-0124, XEP-0206). There is no persistent connection: a request
+ * is held until there is output, and the session ends after a period without requests.
  */
 final class BoshStream implements Carrier {
     private final Place place;
@@ -48,7 +48,9 @@ final class BoshStream implements Carrier {
     private String report = "";
 
     private boolean ending;
-    /** The end has been said: who asks once more asks for a session that is not there. */
+    /**
+     * Whether the terminating response has been sent. Later requests are treated as requests for an unknown session.
+     */
     private boolean ended;
 
     private boolean over;
@@ -56,15 +58,15 @@ final class BoshStream implements Carrier {
 
     private @Nullable Future<?> deadline;
     private long lastPoll = Long.MIN_VALUE;
-    /** How long no request may come, in seconds. */
+    /** The inactivity timeout, in seconds. */
     private long patience = BoshTerms.INACTIVITY;
-    /** When the last request came, or the last answer went. */
+    /** The time of the latest request or response. */
     private long since;
 
     /**
-     * What it has of the server.
+     * The server resources that are assigned to a session.
      *
-     * @param gone called once, when no request for it can be answered any more
+     * @param gone called once, when the session can no longer answer requests
      */
     record Place(String sid, EventLoop loop, Admission.Ticket ticket, Runnable gone) {}
 
@@ -88,12 +90,12 @@ final class BoshStream implements Carrier {
         this.inflow = new Inflow(this::next, stream::take, on -> {});
     }
 
-    /** Whether the client has logged in. Any thread. */
+    /** Whether the client has authenticated. Thread-safe. */
     boolean isKnown() {
         return known;
     }
 
-    /** Runs on the loop, which may change meanwhile. */
+    /** Runs a task on the session's event loop, and follows the session if it moves to another loop in the meantime. */
     void onLoop(Runnable task) {
         EventLoop now = loop;
         now.execute(() -> {
@@ -116,7 +118,7 @@ final class BoshStream implements Carrier {
         }
     }
 
-    /** A request has come; its answer may come much later. */
+    /** Handles a request. Its response may be sent much later. */
     void request(BoshWindow.Call call) {
         inflow.came();
         if (over || ended || !window.add(call)) {
@@ -131,7 +133,7 @@ final class BoshStream implements Carrier {
         answerWaiting();
     }
 
-    /** What comes next in the order of the requests. */
+    /** Returns the next token, in request ID order. */
     private @Nullable Token next() {
         while (true) {
             BoshWindow.Call call = current;
@@ -147,7 +149,7 @@ final class BoshStream implements Carrier {
             }
             Token token = call.body().next(domain);
             if (headerDue && token instanceof Token.Child) {
-                return new Token.Violation(Token.Rule.BAD_FORMAT, "the stream is to be opened anew (xmpp:restart)");
+                return new Token.Violation(Token.Rule.BAD_FORMAT, "the stream must be restarted (xmpp:restart)");
             }
             if (token != null) {
                 return token;
@@ -178,7 +180,7 @@ final class BoshStream implements Carrier {
         return true;
     }
 
-    /** The client is about to be silent: all that waits is answered, and nothing is said that it might not hear. */
+    /** Answers all held requests with empty bodies, because a pausing client might not receive any payload. */
     private void pause(long seconds) {
         patience = seconds;
         while (window.held() > 0) {
@@ -186,7 +188,7 @@ final class BoshStream implements Carrier {
         }
     }
 
-    /** Who asks again and again for nothing, instead of letting a request wait (section 12). */
+    /** Whether a polling client sends empty requests more often than permitted (XEP-0124 12). */
     private boolean isTooEager(BoshBody body) {
         long now = now();
         boolean polls = terms.hold() == 0 && body.isEmpty() && !headerDue && unsaid == null && !ending;
@@ -201,7 +203,7 @@ final class BoshStream implements Carrier {
         abort();
     }
 
-    // What we say.
+    // Output.
 
     private ByteBuf room() {
         ByteBuf room = unsaid;
@@ -216,12 +218,12 @@ final class BoshStream implements Carrier {
         return room;
     }
 
-    /** Answers the oldest request when there is something to say, or when more wait than the client wants to. */
+    /** Answers the oldest held request if there is output, or if more requests are held than the client asked for. */
     private void answerWaiting() {
         flushPlanned = false;
         for (BoshWindow.Call oldest = window.oldest(); !over && oldest != null; oldest = window.oldest()) {
             if (oldest.gone().isDone()) {
-                answer(BoshText.EMPTY); // nobody hears it: what there is to say waits for the next request
+                answer(BoshText.EMPTY); // The client has disconnected, so the output waits for the next request.
             } else if ((isBusy() && !ending) || !isDue()) {
                 break;
             } else {
@@ -245,7 +247,7 @@ final class BoshStream implements Carrier {
         return unsaid != null || !attributes.isEmpty() || !report.isEmpty() || ending || window.held() > terms.hold();
     }
 
-    /** Whether the oldest request that waits has not been read to its end. */
+    /** Whether the oldest held request is still being read. */
     private boolean isBusy() {
         BoshWindow.Call oldest = window.oldest();
         BoshWindow.Call read = current;
@@ -269,7 +271,7 @@ final class BoshStream implements Carrier {
         window.answer(body, since);
     }
 
-    /** One time limit runs: that of the request that waits, or of the next one that has to come. */
+    /** Schedules the single timeout: for answering the held request, or else for the arrival of the next request. */
     private void limit() {
         cancel();
         chargeBuffers();
@@ -356,7 +358,7 @@ final class BoshStream implements Carrier {
         abort();
     }
 
-    /** Requests come anyway. */
+    /** Does nothing, because the client sends requests regularly. */
     @Override
     public void keepAlive() {}
 
@@ -385,7 +387,7 @@ final class BoshStream implements Carrier {
         });
     }
 
-    /** The session is lost, and with it whatever waits for an answer. */
+    /** Ends the session and fails all held requests. */
     @Override
     public void abort() {
         if (over) {
@@ -409,7 +411,7 @@ final class BoshStream implements Carrier {
         });
     }
 
-    // The rest.
+    // State and flow control.
 
     @Override
     public EventLoop loop() {

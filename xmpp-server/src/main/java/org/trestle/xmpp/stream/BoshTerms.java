@@ -4,14 +4,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * What a client and this server have agreed on at the beginning of a session (XEP-0124 7).
+ * The parameters that are negotiated when a BOSH session is created (XEP-0124 7).
  *
- * @param first number of the first request
- * @param longest time that a request waits for its answer, in seconds
- * @param hold how many may wait
- * @param acknowledged whether both sides tell which answers and requests have come (section 9)
- * @param version of the protocol: the lower one of both
- * @param secure whether the client speaks HTTPS
+ * @param first the ID of the first request
+ * @param longest the maximum time for which a request is held, in seconds
+ * @param hold the maximum number of held requests
+ * @param acknowledged whether both sides acknowledge requests and responses (section 9)
+ * @param version the lower of the client's and the server's protocol versions
+ * @param secure whether the client uses HTTPS
  */
 record BoshTerms(long first, int longest, int hold, boolean acknowledged, String version, boolean secure) {
     /** In seconds. It is below the 60 s after which nginx and many load balancers abort an idle request by default. */
@@ -20,13 +20,13 @@ record BoshTerms(long first, int longest, int hold, boolean acknowledged, String
     private static final int MOST_HELD = 1;
     private static final int MINOR_VERSION = 11;
 
-    /** How long there may be no request at all, in seconds. */
+    /** The maximum time without any request, in seconds. */
     static final int INACTIVITY = 60;
 
-    /** The same at most for a client that has said so (section 10), in seconds. */
+    /** The maximum pause that a client may request (section 10), in seconds. */
     static final int PAUSE = 120;
 
-    /** How long a client that lets no request wait has to wait itself before it asks again for nothing, in seconds. */
+    /** The minimum interval between the empty requests of a polling client, in seconds. */
     static final int POLLING = 5;
 
     static BoshTerms of(BoshBody first, boolean secure) {
@@ -47,12 +47,12 @@ record BoshTerms(long first, int longest, int hold, boolean acknowledged, String
         return "1." + MINOR_VERSION;
     }
 
-    /** Requests that the client may have under way. */
+    /** Returns how many requests the client may have in flight. */
     int requests() {
         return hold + 1;
     }
 
-    /** For the first answer (XEP-0124 7.2, XEP-0206 4). */
+    /** Returns the attributes of the session creation response (XEP-0124 7.2, XEP-0206 4). */
     String attributes(String sid, OwnHeader header) {
         return " sid='" + sid + "' wait='" + longest + "' hold='" + hold + "' requests='" + requests()
                 + "' inactivity='"

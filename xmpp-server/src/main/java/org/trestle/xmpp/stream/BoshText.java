@@ -7,16 +7,16 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** What is answered to requests (XEP-0124). */
+/** Serializes BOSH responses (XEP-0124). */
 final class BoshText {
     private static final String BODY = "<body xmlns='" + BoshBody.NAMESPACE + "'";
 
-    /** Nothing to say. */
+    /** A response without payload. */
     static final byte[] EMPTY = (BODY + "/>").getBytes(StandardCharsets.US_ASCII);
 
     private BoshText() {}
 
-    /** {@code content}: elements that stand on their own, or null. */
+    /** @param content elements that declare their own namespaces, or null */
     static byte[] body(String attributes, @Nullable ByteBuf content) {
         if (content == null) {
             return attributes.isEmpty() ? EMPTY : (BODY + attributes + "/>").getBytes(StandardCharsets.UTF_8);
@@ -29,12 +29,14 @@ final class BoshText {
         return whole;
     }
 
-    /** The end of a session with a condition of section 17.2. */
+    /** Returns a response that terminates the session with a condition from section 17.2. */
     static byte[] end(String condition) {
         return body(" type='terminate' condition='" + condition + "'", null);
     }
 
-    /** What the client is told first when the stream ends with an error: some of them are about the session, too (17.2). */
+    /**
+     * Maps a stream error to a terminal binding condition. Some stream errors have a direct equivalent (section 17.2).
+     */
     static String condition(StreamError error) {
         return switch (error.condition()) {
             case HOST_GONE, HOST_UNKNOWN, IMPROPER_ADDRESSING, INTERNAL_SERVER_ERROR, SYSTEM_SHUTDOWN ->
@@ -43,7 +45,7 @@ final class BoshText {
         };
     }
 
-    /** The same with another address to go to. */
+    /** Returns the {@code uri} element that redirects the client to another address. */
     static String elsewhere(String address) {
         return XmlWriter.text(
                 Element.of("uri", BoshBody.NAMESPACE).text(address).build(), BoshBody.NAMESPACE);

@@ -12,12 +12,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The requests of one session in the order of their numbers, whatever order they come in (XEP-0124 14). On the session's loop. */
+/**
+ * Orders the requests of one BOSH session by request ID, whatever their order of arrival (XEP-0124 14). Confined to the
+ * session's event loop.
+ */
 final class BoshWindow {
     /**
-     * One request and where its answer goes.
+     * A request and the future for its response.
      *
-     * @param gone complete when the client is not there any more to get it
+     * @param gone completes when the client disconnects before the response is sent
      */
     record Call(BoshBody body, CompletableFuture<byte[]> answer, CompletableFuture<Void> gone) {
         long rid() {
@@ -30,25 +33,24 @@ final class BoshWindow {
     private final Deque<Call> held = new ArrayDeque<>();
     private final BoshAnswers answered;
     private long next;
-    /** What the next key has to be the origin of (15.4); null when the client uses none. */
+    /** The expected hash of the next key (15.4), or null if the client uses no key sequence. */
     private @Nullable String key;
 
     /**
-     * Begins with the number of the first request.
-     *
-     * @param most requests at once
+     * @param first the ID of the first request
+     * @param most the maximum number of simultaneous requests
      */
     BoshWindow(long first, int most) {
         this.next = first;
         this.most = most;
-        this.answered = new BoshAnswers(most + 1); // one more may be a pause
+        this.answered = new BoshAnswers(most + 1); // The additional request may be a pause.
     }
 
-    /** False when the request cannot be the client's: its number is none that could come now, or its key is wrong. */
+    /** Adds a request. Returns false if its ID is outside the window or its key is wrong. */
     boolean add(Call call) {
         long rid = call.rid();
         if (rid >= next) {
-            // One more may come when it is the last for a while (11).
+            // One additional request is allowed if it pauses or terminates the session (section 11).
             if (rid >= next + most + (call.body().terminates() || call.body().pauses() ? 1 : 0)) {
                 return false;
             }
@@ -61,7 +63,7 @@ final class BoshWindow {
         return answered.again(call) || again(call);
     }
 
-    /** Its connection was lost while it waited: the answer goes to the new one, in its place. */
+    /** Replaces a held request with its retransmission, so that the response goes to the new connection. */
     private boolean again(Call call) {
         boolean found = false;
         for (int i = held.size(); i > 0; i--) {
@@ -77,7 +79,7 @@ final class BoshWindow {
         return found;
     }
 
-    /** The next request in order, which waits for its answer from now on; null when it has not come. */
+    /** Returns the next request in order and holds it from now on. Returns null if it has not arrived. */
     @Nullable
     Call next() {
         Call call = early.remove(next);
@@ -88,7 +90,7 @@ final class BoshWindow {
         return call;
     }
 
-    /** Whether the key of a request is the origin of the one before; to be asked once for each, in order. */
+    /** Whether the request's key hashes to the previous key. Must be called exactly once per request, in order. */
     boolean isGenuine(BoshBody body) {
         String given = body.attribute("key");
         if (key != null && (given == null || !key.equals(sha1(given)))) {
@@ -104,11 +106,11 @@ final class BoshWindow {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
         } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("each Java platform has SHA-1", missing);
+            throw new IllegalStateException("every Java platform must provide SHA-1", missing);
         }
     }
 
-    /** What the client is told about acknowledgements (9) when the oldest request that waits is answered. */
+    /** Returns the {@code ack} attribute (section 9) for the response to the oldest held request. */
     String acknowledgement() {
         long last = next - 1;
         while (early.containsKey(last + 1)) {
@@ -134,25 +136,25 @@ final class BoshWindow {
         return bytes;
     }
 
-    /** Requests that wait for their answers. */
+    /** Returns the number of held requests. */
     int held() {
         return held.size();
     }
 
-    /** The oldest of them. */
+    /** Returns the oldest held request, or null. */
     @Nullable
     Call oldest() {
         return held.peek();
     }
 
-    /** Answers the oldest, and keeps the answer as long as it may be asked for again. */
+    /** Answers the oldest held request, and caches the response in case the client repeats the request. */
     void answer(byte[] body, long now) {
         Call call = held.remove();
         answered.keep(call, body, now);
         call.answer().complete(body);
     }
 
-    /** Answers all, which are the last. */
+    /** Answers all remaining requests with the same final response. */
     void end(byte[] body) {
         held.forEach(call -> call.answer().complete(body));
         early.values().forEach(call -> call.answer().complete(body));

@@ -1,8 +1,9 @@
 package org.trestle.xmpp.stream;
 
 /**
- * Is told how much memory a stream holds for its peer. Each call replaces the previous value of the same kind, and the stream
- * reports zero for every kind when its connection has closed. Called on the event loop of the stream.
+ * Receives the amount of memory that a stream holds for its peer. Each call replaces the previous value of the same
+ * kind, and the stream reports zero for every kind when its connection has closed. Called on the event loop of the
+ * stream.
  */
 public interface BufferWatch {
     /** Reports the heap taken by stanzas that wait for the answer to the bind, resumption or handshake. */

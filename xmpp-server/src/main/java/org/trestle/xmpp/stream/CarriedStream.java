@@ -21,20 +21,22 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.Token;
 
 /**
- * One stream, whatever carries it: its time limits, its stanzas both ways, and how it ends (RFC 6120 4.4, 4.9.1). How it begins
- * is the business of its {@link Protocol}. The last place where a mistake of ours is caught, so that it ends one stream and not
- * more.
+ * The transport-independent part of a stream: its timeouts, its stanzas in both directions, and its closing (RFC 6120
+ * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Internal errors are caught here at the latest, so that they
+ * close only one stream.
  */
 final class CarriedStream implements XmppStream {
     private static final Logger LOG = LoggerFactory.getLogger(CarriedStream.class);
 
     private enum Phase {
         NEGOTIATING,
-        /** Bound or accepted, and the peer was told: stanzas go both ways. */
+        /** The peer has been notified of its successful binding or handshake, and stanzas flow in both directions. */
         OPEN,
-        /** We have said the end of the stream, and still hand over what the peer had under way until its own. */
+        /**
+         * The server has closed its stream, but still delivers the peer's in-flight stanzas until the peer closes too.
+         */
         PARTING,
-        /** We have said the end of the stream and wait for the peer's. */
+        /** The server has closed its stream and waits for the peer to do the same. */
         CLOSING,
         CLOSED
     }
@@ -66,14 +68,14 @@ final class CarriedStream implements XmppStream {
         this.protocol = protocol.apply(this);
     }
 
-    // What the carrier tells.
+    // Events from the transport.
 
-    /** The connection is there. */
+    /** Starts the authentication timeout for a new connection. */
     void connected() {
         tasks.deadline(limits.authentication(), this::timedOut);
     }
 
-    /** The peer said this. */
+    /** Handles a token from the peer. */
     void take(Token token) {
         if (phase == Phase.CLOSED) {
             return; // The stream was dropped while more input was buffered.
@@ -97,10 +99,10 @@ final class CarriedStream implements XmppStream {
         }
     }
 
-    /** Behind our end. */
+    /** Handles a token that arrives after the server has closed its stream. */
     private void afterwards(Token token) {
         if (token instanceof Token.Close) {
-            endedByPeer = phase == Phase.PARTING; // it has read all that came before our end
+            endedByPeer = phase == Phase.PARTING; // The peer has read everything before the server's closing tag.
             carrier.close();
         } else if (phase == Phase.PARTING && token instanceof Token.Child child && !isError(child)) {
             protocol.child(child);
@@ -111,7 +113,7 @@ final class CarriedStream implements XmppStream {
         return child.tag().is("error", Namespaces.STREAM);
     }
 
-    /** The peer keeps up again. */
+    /** Notifies the listener that the output buffer has drained. */
     void writableAgain() {
         StreamListener known = listener;
         if (!isOver() && known != null) {
@@ -119,7 +121,7 @@ final class CarriedStream implements XmppStream {
         }
     }
 
-    /** The connection is gone. */
+    /** Handles the end of the connection. */
     void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !isOver();
@@ -130,19 +132,19 @@ final class CarriedStream implements XmppStream {
         }
     }
 
-    /** Behind whatever waits for the loop. */
+    /** Queues a task behind those that already wait on the event loop. */
     void later(Runnable task) {
         tasks.later(task);
     }
 
-    /** A mistake of ours. */
+    /** Logs an internal error and closes the stream. */
     void failed(Throwable cause) {
         counters.count(Event.INTERNAL_ERROR);
-        LOG.error("a stream ends because of a mistake of ours: peer={}", peer(), cause);
+        LOG.error("closing a stream: internal error: peer={}", peer(), cause);
         close(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
     }
 
-    // What the protocol does.
+    // Operations for the protocol.
 
     boolean isOpen() {
         return phase == Phase.OPEN;
@@ -156,7 +158,7 @@ final class CarriedStream implements XmppStream {
         return carrier.security();
     }
 
-    /** Its token counts only when the client has logged in with it. */
+    /** Includes the token only if the client has authenticated with it. */
     @Override
     public WebQuery query() {
         WebQuery said = carrier.security() instanceof WebClient client ? client.query() : WebQuery.NONE;
@@ -167,27 +169,31 @@ final class CarriedStream implements XmppStream {
         counters.count(event);
     }
 
-    /** Says our header, and the features that follow it; null when this kind of stream has none. */
+    /**
+     * Sends the server's stream header and features.
+     *
+     * @param features null if this kind of stream has no features
+     */
     void begin(OwnHeader header, @Nullable List<Element> features) {
         headerSaid = true;
         carrier.open(header, features);
     }
 
-    /** An element that declares its own namespace. */
+    /** Sends an element that declares its own namespace. */
     void say(String xml) {
         if (!isOver()) {
             carrier.say(xml);
         }
     }
 
-    /** Sends an answer of this layer, if there is one, even before the stream is open. */
+    /** Sends a reply from the stream layer, even before the stream is open. Does nothing for null. */
     void answer(@Nullable Stanza stanza) {
         if (stanza != null) {
             write(stanza);
         }
     }
 
-    /** The peer is to open the stream anew. */
+    /** Restarts the stream, so that the peer must send a new header. */
     void restart() {
         carrier.restart();
         id = StreamText.newId();
@@ -198,7 +204,11 @@ final class CarriedStream implements XmppStream {
         authenticated(until, false);
     }
 
-    /** The peer is known; the time limit goes on until the stream is open. {@code until}: see {@link #validUntil}. */
+    /**
+     * Records that the peer has authenticated. The timeout keeps running until the stream is open.
+     *
+     * @param until see {@link #validUntil}
+     */
     void authenticated(@Nullable Instant until, boolean token) {
         validUntil = until;
         byToken = token;
@@ -210,7 +220,9 @@ final class CarriedStream implements XmppStream {
         carrier.largestStanza(bytes);
     }
 
-    /** Takes nothing more until the stage is complete, then hands its result over on the loop, and goes on. */
+    /**
+     * Suspends input until the stage completes, passes its result to {@code then} on the event loop, and resumes input.
+     */
     <T> void await(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> then) {
         carrier.hold();
         protocol.awaits(stage);
@@ -221,10 +233,10 @@ final class CarriedStream implements XmppStream {
     }
 
     /**
-     * The layer above has taken the stream.
+     * Attaches the session or component and opens the stream for stanzas.
      *
-     * @param answer says so to the peer; what has waited follows it
-     * @return false when the stream is over already, which the listener is told
+     * @param answer sends the success response, which the queued stanzas then follow
+     * @return false if the stream has already ended, in which case the listener is notified
      */
     boolean open(StreamListener above, Runnable answer) {
         if (isOver()) {
@@ -248,7 +260,7 @@ final class CarriedStream implements XmppStream {
         return true;
     }
 
-    /** Reads an element that must be a stanza; null when it is not, and has been answered. */
+    /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
     @Nullable
     Stanza read(StanzaReader reader, Token.Child child) {
         Reading reading = reader.read(child);
@@ -265,21 +277,20 @@ final class CarriedStream implements XmppStream {
                 answer(refused.reply());
             }
         } else if (reading instanceof Reading.BadSender) {
-            close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a Jid"));
+            close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a valid JID"));
         } else {
-            close(StreamError.of(
-                    Condition.UNSUPPORTED_STANZA_TYPE, "only message, presence and iq are understood here"));
+            close(StreamError.of(Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza"));
         }
         return null;
     }
 
-    /** Who has taken the stream; null once it is over. */
+    /** Returns the attached listener, or null before the stream is open and after it has ended. */
     @Nullable
     StreamListener listener() {
         return listener;
     }
 
-    // What the layer above does.
+    // Operations for the session or component.
 
     @Override
     public String id() {
@@ -323,7 +334,7 @@ final class CarriedStream implements XmppStream {
         }
         if (!early.add(stanza)) {
             early.clear();
-            close(StreamError.of(Condition.RESOURCE_CONSTRAINT, "too much waits for this stream already"));
+            close(StreamError.of(Condition.RESOURCE_CONSTRAINT, "too many stanzas are queued for this stream"));
             return false;
         }
         return true;
@@ -359,7 +370,10 @@ final class CarriedStream implements XmppStream {
         return true;
     }
 
-    /** While stanzas wait for the answer their senders are slowed down: it can take as long as a node takes to be lost. */
+    /**
+     * Applies backpressure while stanzas are queued during negotiation, which can last as long as detecting a node
+     * failure.
+     */
     @Override
     public boolean writable() {
         return phase == Phase.OPEN ? carrier.writable() : phase == Phase.NEGOTIATING && early.areFew();
@@ -440,7 +454,9 @@ final class CarriedStream implements XmppStream {
         carrier.end(error);
     }
 
-    /** What was taken of the peer, so that it does not send that again on its next stream (XEP-0198 4). */
+    /**
+     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4).
+     */
     private void lastWord() {
         StreamListener known = listener;
         StreamManagement management = known == null ? null : known.management();
@@ -473,7 +489,7 @@ final class CarriedStream implements XmppStream {
         discardIfScarce();
     }
 
-    // How it ends.
+    // Closing.
 
     private void end(@Nullable StreamError error) {
         lastWord();
@@ -488,7 +504,10 @@ final class CarriedStream implements XmppStream {
         discardIfScarce();
     }
 
-    /** Its error ends the stream for both sides (RFC 6120 4.9.1.1): it is not answered with one of ours. */
+    /**
+     * A stream error from the peer ends the stream in both directions, and is not answered with another error (RFC 6120
+     * 4.9.1.1).
+     */
     private void erredByPeer(Token.Child child) {
         LOG.debug("stream error received: peer={} error={}", peer(), child.element());
         close(null);
@@ -501,7 +520,7 @@ final class CarriedStream implements XmppStream {
                 "not authenticated within " + limits.authentication().toSeconds() + " seconds"));
     }
 
-    /** {@code broken}: the connection is gone and nobody has ended the stream. */
+    /** @param broken whether the connection was lost before either side closed the stream */
     private void over(boolean broken) {
         early.clear();
         protocol.over();

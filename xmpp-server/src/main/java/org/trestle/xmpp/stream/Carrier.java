@@ -11,15 +11,15 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 
 /**
- * What carries one stream: brings the elements of the peer to {@link CarriedStream#take}, and writes ours as its kind of
- * connection has them. A TCP connection writes one document (RFC 6120 4), a WebSocket one document for each element (RFC 7395).
- * Everything but {@link #loop}, {@link #peer} and {@link #security} is on the loop.
+ * The transport of one stream. It passes the peer's elements to {@link CarriedStream#take} and frames the server's
+ * output. TCP uses a single XML document (RFC 6120 4), and WebSocket uses one document per element (RFC 7395). All
+ * methods except {@link #loop}, {@link #peer} and {@link #security} must be called on the event loop.
  */
 interface Carrier {
 
     EventLoop loop();
 
-    /** The address that counts as the peer's. */
+    /** Returns the peer's address, as reported by a trusted proxy if there is one. */
     InetSocketAddress peer();
 
     /** See {@link XmppStream#port}. */
@@ -27,13 +27,13 @@ interface Carrier {
         return 0;
     }
 
-    /** What protects the connection. */
+    /** Returns the TLS state of the connection. */
     Security security();
 
-    /** Our header, and the features that follow it; null: none are offered. */
+    /** Sends the server's stream header, followed by the features unless they are null. */
     void open(OwnHeader header, @Nullable List<Element> features);
 
-    /** An element that declares its own namespace. */
+    /** Sends an element that declares its own namespace. */
     void say(String xml);
 
     void send(Stanza stanza);
@@ -44,53 +44,59 @@ interface Carrier {
     /** See {@link XmppStream#watchBuffers}. Only called while the connection is open. */
     void watchBuffers(BufferWatch watch);
 
-    /** Something without a meaning, so that a connection that is gone is noticed. */
+    /** Sends a keepalive, so that a dead connection is detected. */
     void keepAlive();
 
     /** See {@link XmppStream#flush}. */
     default void flush() {}
 
     /**
-     * The error, when there is one, and the end of our stream. What the peer sends is taken from now on, whoever has stopped it:
-     * its end is awaited.
+     * Sends the error, if any, and closes the server's stream. Input is then read regardless of backpressure, in order
+     * to receive the peer's closing tag.
      */
     void end(@Nullable StreamError error);
 
-    /** Closes the connection when the peer has all that was said. */
+    /** Closes the connection after all output has been written. */
     void close();
 
-    /** Closes the connection at once. */
+    /** Closes the connection immediately. */
     void abort();
 
     /** Like {@link #abort}, and frees the unsent output before it returns. */
     void discard();
 
-    /** Whether the peer keeps up. When not, {@link CarriedStream#writableAgain} follows. */
+    /**
+     * Whether the peer reads fast enough. If it does not, {@link CarriedStream#writableAgain} is called when it has
+     * caught up.
+     */
     boolean writable();
 
-    /** Whether anything has come since this was asked last. */
+    /** Whether any input has arrived since the previous call. */
     boolean heard();
 
-    /** Whether those who get what the peer sends want more of it. */
+    /** Enables or disables reading, to apply backpressure on behalf of the recipients of the peer's stanzas. */
     void reading(boolean on);
 
-    /** Takes nothing more until {@link #goOn} was called as often. */
+    /** Suspends input until {@link #goOn} has been called the same number of times. */
     void hold();
 
     void goOn();
 
-    /** The peer is known: it may send more at once, and counts no more among those who are not. */
+    /** Applies the higher limits for authenticated peers, and stops counting the connection as unauthenticated. */
     void authenticated();
 
     /** Sets the priority with which the peer's buffers are charged. */
     void priority(Priority priority);
 
-    /** It may send stanzas of so many bytes, when that is more than usual. Browsers may not. */
+    /** Raises the stanza size limit to this many bytes. The web transports ignore this. */
     default void largestStanza(int bytes) {}
 
-    /** The peer is to open its stream anew: a {@link Token.Header} follows. */
+    /** Restarts the stream, so that the next token is a {@link Token.Header}. */
     void restart();
 
-    /** Goes to another loop while it is held; completes there, also when the connection was lost meanwhile. */
+    /**
+     * Moves the connection to another event loop while input is suspended. Completes on that loop, even if the
+     * connection is lost.
+     */
     CompletionStage<Void> moveTo(EventLoop target);
 }

@@ -18,13 +18,13 @@ import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.ExporterSecrets;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** TLS on a channel, from its first byte or begun by its stream. */
+/** The TLS state of a TCP channel, which uses either direct TLS or STARTTLS. */
 final class ChannelSecurity implements Security {
     private static final String PROCEED = "<proceed xmlns='" + Namespaces.TLS + "'/>";
 
     private final StreamHandler connection;
     private final TlsStart start;
-    /** A channel that is closed has no handlers any more; what was on it still counts. */
+    /** Remembers that TLS was used, because a closed channel no longer has its handlers. */
     private volatile boolean wasSecured;
 
     private byte @Nullable [] exporterSecret;
@@ -38,7 +38,7 @@ final class ChannelSecurity implements Security {
         return connection.context().pipeline().get(SslHandler.class);
     }
 
-    /** The handshake has ended well. */
+    /** Called when the TLS handshake has succeeded. */
     void secured() {
         SslHandler tls = tls();
         exporterSecret = tls == null ? null : ExporterSecrets.take(tls.engine());
@@ -57,7 +57,9 @@ final class ChannelSecurity implements Security {
         return !isSecured();
     }
 
-    /** What came before TLS must not be taken for what came through it (RFC 6120 5.4). */
+    /**
+     * Refuses if plaintext is buffered, because it must not be mistaken for input that TLS protected (RFC 6120 5.4).
+     */
     @Override
     public boolean startTls(@Nullable String domain) {
         if (connection.buffered() > 0) {
@@ -70,7 +72,7 @@ final class ChannelSecurity implements Security {
         return true;
     }
 
-    /** TLS, when there is any, is complete. */
+    /** Must not be called during a TLS handshake. */
     @Override
     public SaslChannel sasl(boolean plainAllowed) {
         InetAddress peer = connection.peer().getAddress();
@@ -83,7 +85,7 @@ final class ChannelSecurity implements Security {
                 true, plainAllowed, new TlsBindings(session, exporterSecret), certificates(session), peer);
     }
 
-    /** What the client asked for by name (RFC 6066 3), else what its stream header said before. */
+    /** Returns the SNI name (RFC 6066 3), or else the domain in the stream header before STARTTLS. */
     @Override
     public @Nullable String serverName() {
         SslHandler tls = tls();

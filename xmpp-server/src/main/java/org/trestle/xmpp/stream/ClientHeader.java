@@ -8,12 +8,12 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 
 /**
- * What a client's header says (RFC 6120 4.7).
+ * A parsed client stream header (RFC 6120 4.7).
  *
- * @param domain the domain in {@code to}, canonical, or null when there is none
- * @param from the client's own address in canonical form, or null
+ * @param domain the canonical domain in {@code to}, or null if there is none
+ * @param from the client's address in canonical form, or null
  * @param lang the language of the stream, or null
- * @param error what is wrong with it, or null
+ * @param error the reason why the header is invalid, or null
  */
 record ClientHeader(
         @Nullable String domain,
@@ -28,7 +28,7 @@ record ClientHeader(
         Jid from = fromText == null ? null : Jid.parse(fromText);
         StreamError error = nameError(tag, Namespaces.CLIENT);
         if (error == null && !isVersion1(tag.attribute("version"))) {
-            error = StreamError.of(Condition.UNSUPPORTED_VERSION, "only version 1.0 of XMPP is spoken here");
+            error = StreamError.of(Condition.UNSUPPORTED_VERSION, "only XMPP version 1.0 is supported");
         }
         if (error == null && domain == null) {
             error = StreamError.of(
@@ -37,21 +37,24 @@ record ClientHeader(
         return new ClientHeader(domain, from == null ? null : from.toString(), tag.lang(), error);
     }
 
-    /** The canonical domain, or null when the text is none. */
+    /** Returns the canonical domain, or null if the text is not a domain. */
     static @Nullable String domain(@Nullable String text) {
         return text != null && Jid.parse(text) instanceof DomainJid jid && jid.resource() == null ? jid.domain() : null;
     }
 
-    /** What is wrong with the names of a header whose content is in this namespace, or null. */
+    /**
+     * Checks the element name and the namespaces of a header against the expected content namespace. Returns null if
+     * they are valid.
+     */
     static @Nullable StreamError nameError(StartTag tag, String content) {
         if (!tag.namespace().equals(Namespaces.STREAM)) {
             return StreamError.of(
                     Condition.INVALID_NAMESPACE,
-                    "a stream begins with 'stream' of " + Namespaces.STREAM + ", and not with '" + tag.name() + "' of '"
+                    "a stream must begin with 'stream' in " + Namespaces.STREAM + ", not with '" + tag.name() + "' in '"
                             + tag.namespace() + "'");
         }
         if (!tag.name().equals("stream")) {
-            return StreamError.of(Condition.BAD_FORMAT, "a stream begins with the element 'stream'");
+            return StreamError.of(Condition.BAD_FORMAT, "a stream must begin with the element 'stream'");
         }
         if (!tag.defaultNamespace().equals(content)) {
             return StreamError.of(
@@ -60,7 +63,7 @@ record ClientHeader(
         return null;
     }
 
-    /** RFC 6120 4.7.5: a higher minor or major version gets 1.0 from us; none at all is older than 1.0. */
+    /** A higher version is answered with 1.0, and a missing version means one before 1.0 (RFC 6120 4.7.5). */
     private static boolean isVersion1(@Nullable String version) {
         if (version == null) {
             return false;

@@ -13,8 +13,8 @@ import org.trestle.net.admission.Handshake;
 import org.trestle.net.admission.HandshakeGate;
 
 /**
- * The port of clients (5222): plain XMPP that starts TLS (RFC 6120 5), or TLS from the first byte (XEP-0368), whichever the
- * client begins with.
+ * The client port (5222). It accepts both STARTTLS (RFC 6120 5) and direct TLS (XEP-0368), depending on the client's
+ * first byte.
  */
 public final class ClientListener {
     private ClientListener() {}
@@ -22,10 +22,10 @@ public final class ClientListener {
     /**
      * Listens for clients.
      *
-     * @param group the event loops, see {@link Transports#group}
-     * @param address where to listen; port 0 chooses one
-     * @param tls asked anew for each connection, so that a new certificate needs no restart
-     * @return fails with the {@link java.io.IOException} of the socket
+     * @param group the event loops; see {@link Transports#group}
+     * @param address the listening address; port 0 selects a free port
+     * @param tls called for each connection, so that a new certificate needs no restart
+     * @return a stage that fails with the socket's {@link java.io.IOException} if binding fails
      */
     public static CompletionStage<StreamServer> open(
             EventLoopGroup group,
@@ -36,7 +36,7 @@ public final class ClientListener {
         return StreamServer.listen(group, address, settings.limits(), tls, connections(settings, host));
     }
 
-    /** For clients that have come to another port: see {@link StreamServer#adopt}. */
+    /** Creates a server for client connections that another port accepts. See {@link StreamServer#adopt}. */
     public static StreamServer withoutPort(ClientSettings settings, Supplier<SslContext> tls, StreamHost host) {
         return StreamServer.withoutPort(settings.limits(), tls, connections(settings, host));
     }

@@ -19,14 +19,17 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
-/** How the stream of a client goes: header, TLS, SASL, binding, then stanzas (RFC 6120 4 to 7). */
+/**
+ * Drives a client stream through the header, TLS, SASL and resource binding, and then handles its stanzas (RFC 6120 4
+ * to 7).
+ */
 final class ClientProtocol implements Protocol {
     private enum State {
-        /** Awaiting a header. */
+        /** The server waits for a stream header. */
         HEADER,
-        /** Awaiting starttls or auth. */
+        /** The server waits for STARTTLS or SASL. */
         UNAUTHENTICATED,
-        /** Awaiting the binding of a resource. */
+        /** The server waits for resource binding or resumption. */
         UNBOUND,
         BOUND
     }
@@ -45,7 +48,7 @@ final class ClientProtocol implements Protocol {
     /** The number of account deletions at the start of the authentication. */
     private long deletionsSeen;
 
-    /** What SASL was offered on this stream; null when it was not. */
+    /** The SASL mechanisms offered on this stream, or null if none were offered. */
     private @Nullable SaslOffer offer;
 
     private StanzaReader reader = StanzaReader.ofClient(null);
@@ -80,7 +83,7 @@ final class ClientProtocol implements Protocol {
         if (error == null) {
             error = objection(header);
         }
-        // The host that was asked for, so that the error below says which one it speaks for.
+        // The domain is recorded first, because the header that precedes an error names it.
         domain = header.domain();
         if (error != null) {
             stream.close(error);
@@ -101,7 +104,7 @@ final class ClientProtocol implements Protocol {
                             stream.peer(),
                             header.from(),
                             "unknown-domain",
-                            "the client wants the domain \"" + asked + "\", which is not served here");
+                            "the client requested the domain \"" + asked + "\", which is not served here");
             return StreamError.of(Condition.HOST_UNKNOWN, "this server does not serve the domain in 'to'");
         }
         if (!stream.secured() && tlsRequired() && !stream.security().canStartTls()) {
@@ -110,15 +113,16 @@ final class ClientProtocol implements Protocol {
                             stream.peer(),
                             header.from(),
                             "tls-required",
-                            "the client came without TLS, which trestle.clients.plain-on-loopback does not allow");
-            return StreamError.of(Condition.POLICY_VIOLATION, "TLS is needed here: wss: or https:");
+                            "the client connected without TLS, which trestle.clients.plain-on-loopback does not allow");
+            return StreamError.of(Condition.POLICY_VIOLATION, "TLS is required: use wss: or https:");
         }
         String begun = stream.security().serverName();
         if (begun != null && !begun.equals(asked) && host.serves(begun)) {
-            return StreamError.of(Condition.HOST_UNKNOWN, "TLS was begun for another domain than the one in 'to'");
+            return StreamError.of(
+                    Condition.HOST_UNKNOWN, "the domain in 'to' differs from the one for which TLS was negotiated");
         }
         if (account != null && !account.domain().equals(asked)) {
-            return StreamError.of(Condition.HOST_UNKNOWN, "the account that has authenticated is of another domain");
+            return StreamError.of(Condition.HOST_UNKNOWN, "the authenticated account belongs to another domain");
         }
         String elsewhere = host.elsewhere();
         return elsewhere == null ? null : StreamError.seeOtherHost(elsewhere, Referrals.WHY);
@@ -168,7 +172,7 @@ final class ClientProtocol implements Protocol {
             case BOUND -> bound(child);
             case UNBOUND -> unbound(child);
             case UNAUTHENTICATED -> unauthenticated(child);
-            case HEADER -> throw new IllegalStateException("an element before the header");
+            case HEADER -> throw new IllegalStateException("received an element before the stream header");
         }
     }
 
@@ -192,9 +196,9 @@ final class ClientProtocol implements Protocol {
         }
     }
 
-    /** RFC 6120 5.4. */
+    /** Negotiates STARTTLS (RFC 6120 5.4). */
     private void startTls(Token.Child child) {
-        // One that is malformed is not an error of the stream but a failure of this (5.4.2.2).
+        // A malformed request causes a TLS failure, not a stream error (5.4.2.2).
         if (!stream.security().canStartTls() || child.content().length > 0) {
             stream.say("<failure xmlns='" + Namespaces.TLS + "'/>");
             stream.close(null);
@@ -287,7 +291,7 @@ final class ClientProtocol implements Protocol {
         }
     }
 
-    /** XEP-0198 3 and 5: before the binding a stream can only be resumed. */
+    /** Before binding, the only valid stream management request is resumption (XEP-0198 3 and 5). */
     private void managed(StartTag tag, BareJid known) {
         if (!tag.name().equals("resume")) {
             acknowledgements.failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
@@ -321,7 +325,7 @@ final class ClientProtocol implements Protocol {
     private void bound(Token.Child child) {
         StreamListener session = stream.listener();
         if (session == null) {
-            throw new IllegalStateException("a stream that is bound has a session");
+            throw new IllegalStateException("a bound stream has no session");
         }
         if (Acknowledgements.isOne(child.tag())) {
             acknowledgements.bound(child.tag(), session.management());

@@ -3,10 +3,10 @@ package org.trestle.xmpp.stream;
 import org.trestle.net.admission.HandshakeGate;
 
 /**
- * How clients are served.
+ * The settings for client streams.
  *
- * @param tlsRequired whether a client must have TLS before it authenticates; false only for loopback and tests
- * @param saslAttempts failed authentications of one connection until it is closed (RFC 6120 6.4.5)
+ * @param tlsRequired whether a client must use TLS before it authenticates; false only for loopback and tests
+ * @param saslAttempts the number of failed authentications after which a connection is closed (RFC 6120 6.4.5)
  * @param gate admits the handshakes of all ports of the node
  */
 public record ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {

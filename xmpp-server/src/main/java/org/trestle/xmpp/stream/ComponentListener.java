@@ -10,7 +10,7 @@ import org.trestle.net.TlsOrPlain;
 import org.trestle.net.Transports;
 
 /**
- * The port of components (5223, XEP-0114): TLS from the first byte, or plain XMPP from loopback and the networks of
+ * The component port (5223, XEP-0114). It accepts direct TLS, and also plaintext from loopback and from
  * {@link ComponentSettings#plainFrom()}.
  */
 public final class ComponentListener {
@@ -24,10 +24,10 @@ public final class ComponentListener {
     /**
      * Listens for components.
      *
-     * @param group the event loops, see {@link Transports#group}
-     * @param address where to listen; port 0 chooses one
-     * @param tls asked anew for each connection, so that a new certificate needs no restart
-     * @return fails with the {@link java.io.IOException} of the socket
+     * @param group the event loops; see {@link Transports#group}
+     * @param address the listening address; port 0 selects a free port
+     * @param tls called for each connection, so that a new certificate needs no restart
+     * @return a stage that fails with the socket's {@link java.io.IOException} if binding fails
      */
     public static CompletionStage<StreamServer> open(
             EventLoopGroup group,
@@ -68,8 +68,8 @@ public final class ComponentListener {
                                         peer,
                                         null,
                                         "tls-required",
-                                        "a component came without TLS, which trestle.components.plain-networks does"
-                                                + " not allow from there");
+                                        "a component connected without TLS, which trestle.components.plain-networks does not "
+                                                + "allow from its address");
                         handler.stream().close(TLS_REQUIRED);
                     }
                 }))

@@ -10,7 +10,7 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
-/** How the stream of a component goes: header, handshake, then stanzas (XEP-0114 3). */
+/** Drives a component stream through the header and the handshake, and then handles its stanzas (XEP-0114 3). */
 final class ComponentProtocol implements Protocol {
     private final CarriedStream stream;
     private final ComponentHost host;
@@ -28,8 +28,8 @@ final class ComponentProtocol implements Protocol {
     public void header(StartTag tag) {
         String asked = ClientHeader.domain(tag.attribute("to"));
         domain = asked;
-        // Some components speak the namespace of clients, and expect it of us. A real client has a version, and is
-        // wrong here.
+        // Some components use the client namespace and expect it in the response. A real client sends a version, and is
+        // refused here.
         boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
         content = asClients ? Namespaces.CLIENT : Namespaces.COMPONENT;
         StreamError error = ClientHeader.nameError(tag, content);
@@ -66,13 +66,13 @@ final class ComponentProtocol implements Protocol {
                 || child.tag().is("handshake", Namespaces.CLIENT)) {
             Element handshake = child.element();
             if (handshake.firstChild() != null) {
-                stream.close(StreamError.of(Condition.INVALID_XML, "a handshake is a text without elements in it"));
+                stream.close(StreamError.of(Condition.INVALID_XML, "the handshake must contain only text"));
                 return;
             }
             String digest = handshake.text().trim();
             stream.await(host.handshake(stream, domain(), stream.id(), digest), (verdict, failure) -> judged(verdict));
         } else {
-            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "the handshake comes first"));
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "send the handshake first"));
         }
     }
 

@@ -6,9 +6,9 @@ import java.util.List;
 import org.trestle.turn.policy.Network;
 
 /**
- * How components are served.
+ * The settings for component streams.
  *
- * @param plainFrom networks, beside loopback, from which a component may come without TLS
+ * @param plainFrom the networks, in addition to loopback, from which a component may connect without TLS
  */
 public record ComponentSettings(List<Network> plainFrom, StreamLimits limits) {
     public static final ComponentSettings DEFAULT = new ComponentSettings(List.of(), StreamLimits.DEFAULT);
@@ -17,7 +17,7 @@ public record ComponentSettings(List<Network> plainFrom, StreamLimits limits) {
         plainFrom = List.copyOf(plainFrom);
     }
 
-    /** Whether this peer may come without TLS. */
+    /** Whether this peer may connect without TLS. */
     boolean allowsPlainFrom(InetSocketAddress peer) {
         InetAddress address = peer.getAddress();
         return address != null

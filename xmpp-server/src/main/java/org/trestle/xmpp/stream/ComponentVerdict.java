@@ -1,11 +1,11 @@
 package org.trestle.xmpp.stream;
 
-/** The answer to a component's handshake. */
+/** The result of a component's handshake. */
 public sealed interface ComponentVerdict {
 
-    /** The component is who it says; from now on {@code listener} gets what it sends. */
+    /** The component is authenticated, and {@code listener} receives its stanzas from now on. */
     record Accepted(StreamListener listener) implements ComponentVerdict {}
 
-    /** The stream ends with this, usually {@code not-authorized}. */
+    /** The stream is closed with this error, usually {@code not-authorized}. */
     record Refused(StreamError error) implements ComponentVerdict {}
 }

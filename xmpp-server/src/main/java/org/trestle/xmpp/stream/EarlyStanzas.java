@@ -5,10 +5,10 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** What is sent to a stream before its peer was told that it is bound or accepted. */
+/** Queues the stanzas that are sent to a stream before the peer has received the result of its binding or handshake. */
 final class EarlyStanzas {
 
-    /** As many may wait before their senders are slowed down. */
+    /** The queue length at which backpressure is applied to senders. */
     private static final int FEW = 64;
 
     private final Queue<Stanza> waiting = new ArrayDeque<>(0);
@@ -16,7 +16,7 @@ final class EarlyStanzas {
     private long bytes;
     private @Nullable BufferWatch watch;
 
-    /** {@code most}: bytes that may wait. */
+    /** @param most the maximum size of the queue, in bytes */
     EarlyStanzas(int most) {
         this.most = most;
     }

@@ -11,7 +11,7 @@ import org.trestle.net.Admission;
 import org.trestle.net.Tally;
 import org.trestle.net.admission.HandshakeGate;
 
-/** One way in for streams, such as a port: who is let in, the streams that are open, and what is counted. Any thread. */
+/** Admits, tracks and counts the streams of one endpoint, such as a port. Thread-safe. */
 public final class Entrance {
     private static final Logger LOG = LoggerFactory.getLogger(Entrance.class);
 
@@ -24,22 +24,22 @@ public final class Entrance {
         this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
     }
 
-    /** How connections were let in. */
+    /** Returns the admission counters. */
     public Tally<Admission.Event> arrivals() {
         return arrivals;
     }
 
-    /** What has happened on the streams. */
+    /** Returns the counters for stream events. */
     public StreamCounters counters() {
         return counters;
     }
 
-    /** How many connections are open. */
+    /** Returns the number of open connections. */
     public int connections() {
         return admission.connections();
     }
 
-    /** Null when a limit is reached; {@code close}: see {@link Admission#admit}. */
+    /** Admits a connection, or returns null if a limit is reached. See {@link Admission#admit}. */
     Admission.@Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
         Admission.Ticket ticket = admission.admit(peer, close);
         if (ticket == null) {
@@ -48,7 +48,10 @@ public final class Entrance {
         return ticket;
     }
 
-    /** A stream of somebody who was let in; false when the entrance was closed meanwhile, and the stream has to end. */
+    /**
+     * Registers the stream of an admitted connection. Returns false if the endpoint has since closed, so that the
+     * caller must end the stream.
+     */
     boolean add(CarriedStream stream) {
         open.add(stream);
         return !admission.closed();
@@ -58,14 +61,14 @@ public final class Entrance {
         open.remove(stream);
     }
 
-    /** Ends all streams that are open now; more may come. */
+    /** Closes all open streams, but continues to admit new ones. */
     public void closeStreams(StreamError error) {
         for (CarriedStream stream : open) {
             stream.later(() -> stream.shutDown(error));
         }
     }
 
-    /** Lets nobody in any more, and ends all streams; completes when the last of them is over. */
+    /** Stops admitting connections and closes all streams. Completes when the last connection has closed. */
     public CompletionStage<Void> close(StreamError error) {
         CompletionStage<Void> empty = admission.close();
         closeStreams(error);

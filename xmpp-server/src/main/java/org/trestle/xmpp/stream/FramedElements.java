@@ -14,13 +14,16 @@ import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
- * Elements that come in frames, one in each, as documents of their own (RFC 7395 3.3.3). {@code <open/>} is the header of a
- * stream, {@code <close/>} its end.
+ * Parses WebSocket frames, each of which contains one element as a separate document (RFC 7395 3.3.3). {@code <open/>}
+ * is the stream header, and {@code <close/>} ends the stream.
  */
 final class FramedElements {
     static final String FRAMING = "urn:ietf:params:xml:ns:xmpp-framing";
 
-    /** The document that the frames are in for the tokenizer: what declares no namespace is a stanza. */
+    /**
+     * A synthetic root element for the tokenizer. It puts elements without a namespace declaration into the client
+     * namespace.
+     */
     private static final byte[] AROUND = ("<s xmlns='" + Namespaces.CLIENT + "'>").getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] DECLARATION = "<?xml".getBytes(StandardCharsets.US_ASCII);
@@ -41,7 +44,7 @@ final class FramedElements {
         tokenizer.next();
     }
 
-    /** The text of a frame, which is given away. */
+    /** Queues the payload of a frame, and takes ownership of the buffer. */
     void append(ByteBuf frame) {
         waiting.add(frame);
         waitingBytes += FRAME_OVERHEAD_BYTES + frame.capacity();
@@ -55,12 +58,12 @@ final class FramedElements {
         tokenizer.withLimits(limits);
     }
 
-    /** The client is to open the stream anew. */
+    /** Expects a new stream header. */
     void restart() {
         headerDue = true;
     }
 
-    /** The next token, or null when there is no frame any more. */
+    /** Returns the next token, or null if no frame is queued. */
     @Nullable
     Token next() {
         for (ByteBuf frame = waiting.poll(); frame != null; frame = waiting.poll()) {
@@ -79,20 +82,20 @@ final class FramedElements {
         return null;
     }
 
-    /** Null when there is only white space in it, which some send to be heard. */
+    /** Returns null for a frame that contains only whitespace, which some clients send as a keepalive. */
     private @Nullable Token read(ByteBuf frame) {
         skipDeclaration(frame);
         tokenizer.append(frame);
         Token token = tokenizer.next();
         boolean rest = tokenizer.buffered() > 0;
         if (token == null) {
-            return rest ? violation("a frame holds one whole element") : null;
+            return rest ? violation("a frame must contain one complete element") : null;
         }
         if (!(token instanceof Token.Child child)) {
             return token instanceof Token.Violation ? token : violation("an end tag without its start tag");
         }
         if (rest) {
-            return violation("a frame holds one element only");
+            return violation("a frame must contain only one element");
         }
         tokenizer.next(); // Finding nothing more makes the tokenizer release a large buffer.
         StartTag tag = child.tag();
@@ -104,13 +107,13 @@ final class FramedElements {
         }
         if (!tag.is("open", FRAMING)) {
             return new Token.Violation(
-                    Token.Rule.BAD_FORMAT, "a stream begins with the element 'open' of " + FRAMING + " here");
+                    Token.Rule.BAD_FORMAT, "a WebSocket stream must begin with the element 'open' in " + FRAMING);
         }
         headerDue = false;
         return new Token.Header(new StartTag(Namespaces.STREAM, "stream", tag.attributes(), Namespaces.CLIENT));
     }
 
-    /** It is allowed, says nothing new, and is written by few. */
+    /** Skips an XML declaration, which is permitted but rare and carries no information. */
     private static void skipDeclaration(ByteBuf frame) {
         int from = frame.readerIndex();
         if (frame.readableBytes() > DECLARATION.length && frame.getByte(from + 1) == '?') {
@@ -127,7 +130,7 @@ final class FramedElements {
         return new Token.Violation(Token.Rule.NOT_WELL_FORMED, text);
     }
 
-    /** Forgets what has come. */
+    /** Releases the queued frames. */
     void discard() {
         waiting.forEach(ByteBuf::release);
         waiting.clear();

@@ -5,12 +5,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Token;
 
-/** What comes from the peer of one connection, and when it is not taken. Confined to the loop of the connection. */
+/**
+ * Controls when the input of one connection is processed and when it is suspended. Confined to the connection's event
+ * loop.
+ */
 final class Inflow {
     private enum Taking {
-        /** Unless somebody stops it. */
+        /** Input is processed unless it is suspended or backpressure applies. */
         USUAL,
-        /** Whoever stopped it: the end of the peer's stream is awaited. */
+        /** Input is processed unconditionally, in order to receive the peer's closing tag. */
         ALL,
         NOTHING
     }
@@ -25,11 +28,9 @@ final class Inflow {
     private boolean draining;
 
     /**
-     * Takes nothing yet.
-     *
-     * @param source gives what has come, and null when that is all
-     * @param taker gets it, as long as it is taken
-     * @param reading is told whether there is a use in reading more
+     * @param source returns the next token, or null if none is available
+     * @param taker receives the tokens while input is not suspended
+     * @param reading enables or disables reading from the connection
      */
     Inflow(Supplier<@Nullable Token> source, Consumer<Token> taker, Consumer<Boolean> reading) {
         this.source = source;
@@ -37,44 +38,44 @@ final class Inflow {
         this.reading = reading;
     }
 
-    /** Something has come. */
+    /** Records that input has arrived. */
     void came() {
         heard = true;
     }
 
-    /** Whether anything has come since this was asked last. */
+    /** Whether any input has arrived since the previous call. */
     boolean heard() {
         boolean was = heard;
         heard = false;
         return was;
     }
 
-    /** Stops or goes on on behalf of those who get what comes. */
+    /** Applies or releases backpressure on behalf of the recipients of the input. */
     void wanted(boolean on) {
         wanted = on;
         update();
     }
 
-    /** Nothing is taken while something else has to be done first. */
+    /** Suspends input while other work is pending. */
     void hold() {
         holds++;
         update();
     }
 
-    /** That is done. */
+    /** Undoes one {@link #hold} and processes the buffered input. */
     void goOn() {
         holds--;
         update();
         drain();
     }
 
-    /** Our stream has ended. */
+    /** Called when the server has closed its stream. */
     void untilTheEnd() {
         taking = Taking.ALL;
         update();
     }
 
-    /** The connection has ended. */
+    /** Called when the connection has closed. */
     void over() {
         taking = Taking.NOTHING;
     }
@@ -87,7 +88,7 @@ final class Inflow {
         return draining;
     }
 
-    /** Hands over the tokens that are there, as long as they are taken. */
+    /** Delivers the available tokens until input is suspended. */
     void drain() {
         if (draining) {
             return;

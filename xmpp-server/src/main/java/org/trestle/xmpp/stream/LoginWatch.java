@@ -4,12 +4,12 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears who logged in and who was refused, for the operator. Called on event loops: must not block, and must take as long for
- * one cause as for another, because the peer's answer waits for it.
+ * Records successful and refused logins for the operator. It is called on event loops and must not block. It must take
+ * the same time for every cause, because the response to the peer waits for it.
  */
 public interface LoginWatch {
 
-    /** Nobody wants to know. */
+    /** Ignores all logins. */
     LoginWatch NONE = new LoginWatch() {
         @Override
         public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {}
@@ -19,19 +19,19 @@ public interface LoginWatch {
     };
 
     /**
-     * A login has failed.
+     * Records a failed login.
      *
-     * @param who the address that the peer wanted to have, as far as it had said so; text of a stranger
-     * @param cause the true one, in one word: {@code wrong-password}
-     * @param words what the operator reads; text of a stranger may be in it
+     * @param who the address that the peer claimed, if any; untrusted input
+     * @param cause the keyword for the actual cause, such as {@code wrong-password}
+     * @param words the description for the operator; may contain untrusted input
      */
     void refused(InetSocketAddress peer, @Nullable String who, String cause, String words);
 
-    /** The same for the port of components, which are refused for some of the same causes as clients. */
+    /** Returns the listener for the component port, which shares some refusal causes with the client port. */
     default LoginWatch ofComponents() {
         return this;
     }
 
-    /** A client has a session, a new one or its old one again. */
+    /** Records that a client has created or resumed a session. */
     void admitted(InetSocketAddress peer, String who, boolean secured);
 }

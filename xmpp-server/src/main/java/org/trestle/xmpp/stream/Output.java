@@ -12,14 +12,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * What we send on one connection. Everything of one turn of the event loop goes into one buffer and out with one flush, which
- * is one system call and one TLS record for many small stanzas.
+ * Batches the output of one connection. The output of one event loop iteration goes into one buffer and is flushed
+ * once, so that many small stanzas need only one system call and one TLS record.
  */
 final class Output {
-    /** A gathered buffer that has grown beyond this is handed to the channel, where it counts as waiting. */
+    /** A batch of this size is passed to the channel, where it counts as pending output. */
     private static final int GATHERED_BYTES = 16 * 1024;
 
-    /** For a short stanza; whoever is told much at a time gets a buffer that need not grow. */
+    /**
+     * The minimum buffer size, which fits a short stanza. Busy connections start with a larger buffer that need not
+     * grow.
+     */
     private static final int LEAST_BYTES = 1024;
 
     /** Output of this size is flushed within the turn, so that a fan-out does not buffer it for all peers at the same time. */
@@ -36,14 +39,12 @@ final class Output {
     /** Whether the socket has left output behind. Small writes are then combined, since each would take a buffer of its own. */
     private boolean blocked;
 
-    /** How many there were so far. */
+    /** The number of stanzas written so far. */
     private int stanzas;
 
     /**
-     * Says nothing yet.
-     *
-     * @param connection asked only once there is something to say
-     * @param framed whether each text and each stanza is a message of a WebSocket, and declares its namespace
+     * @param connection not called until there is output
+     * @param framed whether each element is a separate WebSocket message that declares its namespace
      */
     Output(Supplier<ChannelHandlerContext> connection, boolean framed) {
         this.connection = connection;
@@ -67,7 +68,7 @@ final class Output {
         report();
     }
 
-    /** Sends XML that stands for itself on this stream. */
+    /** Sends serialized XML. */
     void xml(String xml) {
         ByteBuf room = room();
         if (framed) {
@@ -106,19 +107,19 @@ final class Output {
             room.capacity(room.writerIndex()); // The channel counts the readable bytes, not the capacity.
         }
         context().write(room, promise());
-        // A write watch must not hear of a stanza before its sender has recorded it.
+        // A write watch must not be notified of a stanza before its sender has recorded it.
         if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
         report();
     }
 
-    /** Bytes that the peer has not taken, beyond the low water mark; 0 while it keeps up. */
+    /** Returns the pending bytes above the low water mark, or 0 while the channel is writable. */
     long waiting() {
         return context().channel().isWritable() ? 0 : context().channel().bytesBeforeWritable();
     }
 
-    /** Sends what was gathered now. */
+    /** Sends the current batch immediately. */
     ChannelFuture flush() {
 
         ByteBuf out = gathered;
@@ -190,7 +191,7 @@ final class Output {
         }
     }
 
-    /** Nobody wants a promise that nobody hears of: it would be an object for each write. */
+    /** Returns the void promise if there is no watch, which saves an allocation per write. */
     private ChannelPromise promise() {
         return watch == null ? context().voidPromise() : watched(context().newPromise());
     }
@@ -208,7 +209,7 @@ final class Output {
         return promise;
     }
 
-    /** The connection is gone, and what was gathered with it. */
+    /** Discards the current batch, because the connection has closed. */
     void over() {
         stopReporting();
         ByteBuf out = gathered;
@@ -222,7 +223,7 @@ final class Output {
         }
     }
 
-    /** The next turn brings about as much as this one. */
+    /** Sizes the next buffer on the assumption that the next batch resembles this one. */
     private void expect(ByteBuf out) {
         int bytes = out.readableBytes();
         expected = Math.max(LEAST_BYTES, Math.min(bytes + bytes / 4, GATHERED_BYTES + LEAST_BYTES));

@@ -4,10 +4,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * What our header of a stream says (RFC 6120 4.7).
+ * The attributes of the server's stream header (RFC 6120 4.7).
  *
  * @param content the namespace of the stanzas
- * @param versioned whether it has a version, and hence features
+ * @param versioned whether the header has a version, and is therefore followed by features
  */
 record OwnHeader(
         String content,
@@ -20,7 +20,7 @@ record OwnHeader(
         return new OwnHeader(Namespaces.CLIENT, id, from, to, true);
     }
 
-    /** XEP-0114 3; the component chooses the namespace. */
+    /** Creates the header for a component, which chooses the namespace (XEP-0114 3). */
     static OwnHeader toComponent(String id, @Nullable String from, String content) {
         return new OwnHeader(content, id, from, null, false);
     }

@@ -4,15 +4,18 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
-/** What one kind of stream does with what its peer says: how it begins, and which elements it knows. On the stream's loop. */
+/**
+ * The behavior of one kind of stream: how it is negotiated, and which elements it accepts. Called on the stream's event
+ * loop.
+ */
 interface Protocol {
 
-    /** The peer opened the stream, or opened it anew. */
+    /** Handles the header with which the peer opens or restarts the stream. */
     void header(StartTag tag);
 
     void child(Token.Child child);
 
-    /** Our header, for a stream that ends before it was said. */
+    /** Returns the server's header, for a stream that is closed before a header has been sent. */
     OwnHeader ownHeader();
 
     /**
@@ -23,7 +26,7 @@ interface Protocol {
         return false;
     }
 
-    /** The stream is over. Called once. */
+    /** Called once, when the stream has ended. */
     default void over() {}
 
     /** The stream reads nothing until {@code work} has completed. */

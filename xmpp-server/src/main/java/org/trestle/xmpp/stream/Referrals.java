@@ -6,7 +6,7 @@ import java.util.function.IntFunction;
 
 /** Redirects the streams of a draining node to other hosts in turn (RFC 6120 4.9.3.19). Thread-safe. */
 public final class Referrals {
-    static final String WHY = "this node is being taken out of use";
+    static final String WHY = "this node is being drained";
 
     private final IntFunction<List<String>> hosts;
     private final AtomicInteger turn = new AtomicInteger();
@@ -20,7 +20,7 @@ public final class Referrals {
         return !hosts.apply(0).isEmpty();
     }
 
-    /** The error that ends a stream on this local port. */
+    /** Returns the error with which to close a stream on this local port. */
     public StreamError next(int port) {
         List<String> now = hosts.apply(port);
         return now.isEmpty()

@@ -9,10 +9,12 @@ import java.util.concurrent.CompletionStage;
 final class Relocation {
     private Relocation() {}
 
-    /** Completes on the new loop, also when the connection was lost meanwhile. Nothing is read or written until then. */
+    /**
+     * Completes on the new loop, even if the connection is lost in the meantime. Nothing is read or written until then.
+     */
     static CompletionStage<Void> of(Channel channel, EventLoop target) {
         CompletableFuture<Void> moved = new CompletableFuture<>();
-        // Behind whatever this loop has planned for the connection.
+        // The move runs after the tasks that are already queued for the connection.
         channel.eventLoop()
                 .execute(() -> channel.deregister()
                         .addListener(left -> target.register(channel)

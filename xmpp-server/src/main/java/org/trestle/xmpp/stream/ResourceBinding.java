@@ -11,19 +11,21 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** The stanzas of resource binding (RFC 6120 7), and of the session that RFC 3921 wanted after it. */
+/**
+ * Parses and builds the stanzas of resource binding (RFC 6120 7) and of the obsolete session establishment (RFC 3921).
+ */
 final class ResourceBinding {
     private ResourceBinding() {}
 
     /**
-     * What a client asks for.
+     * A parsed bind request.
      *
-     * @param resource canonical, or null when the server is to choose
-     * @param error why it cannot have it, or null
+     * @param resource the canonical resource, or null if the server should choose one
+     * @param error the reason why the request is invalid, or null
      */
     record Request(@Nullable String resource, @Nullable StanzaError error) {}
 
-    /** Whether it asks for a resource, and be it in a wrong way. */
+    /** Whether the IQ is a bind request, even a malformed one. */
     static boolean isAboutBind(Iq iq) {
         return iq.isRequest() && has(iq, "bind", Namespaces.BIND);
     }
@@ -39,8 +41,7 @@ final class ResourceBinding {
 
     static Request read(Iq iq, BareJid account) {
         if (iq.type() != Iq.Type.SET) {
-            return new Request(
-                    null, StanzaError.of(Condition.BAD_REQUEST, "a resource is bound with an iq of type set"));
+            return new Request(null, StanzaError.of(Condition.BAD_REQUEST, "a bind request must be an iq of type set"));
         }
         Element bind = iq.child("bind", Namespaces.BIND);
         Element resource = bind == null ? null : bind.child("resource", Namespaces.BIND);
@@ -51,7 +52,7 @@ final class ResourceBinding {
         try {
             return new Request(account.withResource(text).resource(), null);
         } catch (IllegalArgumentException notLegal) {
-            return new Request(null, StanzaError.of(Condition.BAD_REQUEST, "this cannot be a resource"));
+            return new Request(null, StanzaError.of(Condition.BAD_REQUEST, "the resource is not valid"));
         }
     }
 
@@ -61,13 +62,13 @@ final class ResourceBinding {
         return new Iq(Iq.Type.RESULT, null, null, iq.id(), null, Payload.of(bind));
     }
 
-    /** The answer to a request of this kind on a stream that is bound already; null when it is of another kind. */
+    /** Returns the reply to a bind or session request on a bound stream, or null for any other IQ. */
     static @Nullable Stanza afterwards(Iq iq) {
         if (has(iq, "session", Namespaces.SESSION)) {
             return new Iq(Iq.Type.RESULT, null, null, iq.id(), null, Payload.EMPTY);
         }
         return isBind(iq)
-                ? StanzaError.of(Condition.NOT_ALLOWED, "this stream has a resource already")
+                ? StanzaError.of(Condition.NOT_ALLOWED, "this stream already has a resource")
                         .error(iq)
                 : null;
     }

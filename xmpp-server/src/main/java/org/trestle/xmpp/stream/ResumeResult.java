@@ -3,29 +3,29 @@ package org.trestle.xmpp.stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** The answer to a request to resume a stream (XEP-0198 5). */
+/** The result of a request to resume a stream (XEP-0198 5). */
 public sealed interface ResumeResult {
 
     /**
-     * The session goes on with this stream; {@code listener} gets what the client sends.
+     * The session continues on this stream, and {@code listener} receives the client's stanzas.
      *
-     * @param handled how many stanzas of the client were taken
+     * @param handled the number of the client's stanzas that the server has handled
      */
     record Resumed(StreamListener listener, int handled) implements ResumeResult {}
 
     /**
-     * There is no such session; the client may bind a resource instead.
+     * The session does not exist. The client may bind a resource instead.
      *
-     * @param handled how many stanzas of the client it had taken when it ended, or null when that is forgotten
+     * @param handled the number of the client's stanzas that the session had handled when it ended, or null if unknown
      */
     record Failed(StanzaError.Condition condition, @Nullable Integer handled) implements ResumeResult {}
 
-    /** The client claims what cannot be: the stream ends. */
+    /** The client's request is inconsistent with the session, so the stream is closed. */
     record Broken(StreamError error) implements ResumeResult {}
 
     /**
-     * This node cannot take it over now, and another one may. The connection is closed without a word: after a refusal or an error clients
-     * give their session up.
+     * This node cannot take over the session now, but another node may. The connection is closed silently, because
+     * clients give up their session after a refusal or an error.
      */
     record NotNow() implements ResumeResult {}
 }

@@ -17,9 +17,9 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.Token;
 
-/** The SASL negotiation of one stream (RFC 6120 6): frames the exchanges, and counts the attempts. */
+/** Runs the SASL exchanges of one stream and limits the number of attempts (RFC 6120 6). */
 final class Sasl {
-    /** Attempts of one stream that end before anything was judged: more than there are mechanisms. */
+    /** The limit on attempts that end before any credentials are checked. It exceeds the number of mechanisms. */
     static final int MOST_DECLINED = 10;
 
     private static final byte[] NONE = new byte[0];
@@ -33,12 +33,12 @@ final class Sasl {
     private int failures;
     private int declined;
     private String mechanism = "";
-    /** What was declined last, for as long as the peer may still come to a mechanism that works. */
+    /** The latest declined attempt. It is not reported while the peer may still succeed with another mechanism. */
     private SaslStep.@Nullable Failure open;
 
     /**
-     * @param refused told of each login that failed, with words for the operator
-     * @param done told when the peer has authenticated
+     * @param refused receives each failed login, with a description for the operator
+     * @param done called when the peer has authenticated
      */
     Sasl(
             CarriedStream stream,
@@ -51,7 +51,10 @@ final class Sasl {
         this.done = done;
     }
 
-    /** The stream features of an offer: the mechanisms, and the types of channel binding (XEP-0440) when there are any. */
+    /**
+     * Returns the stream features for an offer: the mechanisms, and the channel binding types (XEP-0440) if there are
+     * any.
+     */
     static List<Element> features(SaslOffer offer) {
         Element.Builder mechanisms = Element.of("mechanisms", Namespaces.SASL);
         offer.mechanisms().forEach(name -> mechanisms.child("mechanism", name));
@@ -72,8 +75,8 @@ final class Sasl {
         switch (element.name()) {
             case "auth" -> auth(element, mechanisms, offer);
             case "response" -> respond(element, exchange);
-            case "abort" -> refuse(LoginRefusal.ABORTED, "as you wish");
-            default -> refuse(LoginRefusal.MALFORMED, "only auth, response and abort are understood here");
+            case "abort" -> refuse(LoginRefusal.ABORTED, "the client aborted the authentication");
+            default -> refuse(LoginRefusal.MALFORMED, "expected auth, response or abort");
         }
     }
 
@@ -81,7 +84,7 @@ final class Sasl {
         String mechanism = element.attribute("mechanism");
         this.mechanism = mechanism == null ? "" : mechanism;
         if (exchange != null) {
-            refuse(LoginRefusal.MALFORMED, "an exchange is going on already");
+            refuse(LoginRefusal.MALFORMED, "an exchange is already in progress");
         } else if (mechanism == null) {
             refuse(LoginRefusal.MECHANISM, "the attribute 'mechanism' is missing");
         } else {
@@ -95,7 +98,7 @@ final class Sasl {
         }
     }
 
-    /** No initial response and one of no length, {@code =}, are two things (RFC 6120 6.4.2). */
+    /** A missing initial response differs from an empty one, which is sent as {@code =} (RFC 6120 6.4.2). */
     private void open(Element element, SaslExchange started) {
         if (element.text().isEmpty() && element.firstChild() == null) {
             stream.await(started.begin(), (step, failure) -> step(step));
@@ -106,9 +109,9 @@ final class Sasl {
 
     private void respond(Element element, @Nullable SaslExchange exchange) {
         if (exchange == null) {
-            refuse(LoginRefusal.MALFORMED, "no exchange is going on");
+            refuse(LoginRefusal.MALFORMED, "no exchange is in progress");
         } else if (element.firstChild() != null) {
-            refuse(LoginRefusal.MALFORMED, "there is an element where base64 belongs");
+            refuse(LoginRefusal.MALFORMED, "expected base64 text, found an element");
         } else {
             byte[] response = decode(element.text());
             if (response == null) {
@@ -119,7 +122,7 @@ final class Sasl {
         }
     }
 
-    /** Strict (RFC 6120 6.4.2): no white space, and a single {@code =} for data of no length. */
+    /** Decodes strictly (RFC 6120 6.4.2): whitespace is invalid, and a single {@code =} means empty data. */
     private static byte @Nullable [] decode(String text) {
         if (text.isEmpty() || text.equals("=")) {
             return NONE;
@@ -157,20 +160,20 @@ final class Sasl {
     }
 
     /**
-     * TLS is all that was offered (RFC 6120 6.5.4). Whoever tries again all the same does not support it, and there is nothing
-     * else to go on with (4.9.3.23).
+     * Refuses SASL when only STARTTLS was offered (RFC 6120 6.5.4). A client that keeps trying does not support TLS, so
+     * its stream is eventually closed with {@code unsupported-feature} (4.9.3.23).
      */
     void refuseWithoutTls() {
         refuse(
                 SaslStep.Failure.of(LoginRefusal.TLS_REQUIRED, null),
-                StreamError.of(Condition.UNSUPPORTED_FEATURE, "this stream can only go on with STARTTLS"));
+                StreamError.of(Condition.UNSUPPORTED_FEATURE, "this stream requires STARTTLS"));
     }
 
     private void refuse(LoginRefusal cause, String text) {
         refuse(new SaslStep.Failure(cause, text), null);
     }
 
-    /** Tells of a failed login at once, of a step on the way to a mechanism that works only when none comes. */
+    /** Reports a failed login immediately. A declined attempt is reported only if no later attempt succeeds. */
     private void tell(SaslStep.Failure failed) {
         if (failed.cause().isFailedLogin()) {
             open = null;
@@ -184,7 +187,7 @@ final class Sasl {
         }
     }
 
-    /** The stream is over. */
+    /** Reports the latest declined attempt, if any, when the stream ends. */
     void over() {
         SaslStep.Failure last = open;
         open = null;
@@ -194,10 +197,11 @@ final class Sasl {
     }
 
     /**
-     * Ends the attempt; one too many of them ends the stream (RFC 6120 6.4.5). Clients that go through the list of mechanisms
-     * until one works are declined several times before they show a password; that is no failed login.
+     * Fails the current attempt, and closes the stream after too many (RFC 6120 6.4.5). A client that tries each
+     * mechanism in turn may be declined several times before it presents a password, which does not count as a failed
+     * login.
      *
-     * @param last what the stream ends with then; null for the usual words
+     * @param last the error with which to close the stream at the limit, or null for the default
      */
     private void refuse(SaslStep.Failure failed, @Nullable StreamError last) {
         exchange = null;
@@ -208,7 +212,8 @@ final class Sasl {
         }
         stream.count(Event.AUTHENTICATION_FAILED);
         Element.Builder text = Element.of("text", Namespaces.SASL).text(failed.text());
-        if (failed.cause() != LoginRefusal.TOKEN) { // its clients find the text only without attributes
+        if (failed.cause()
+                != LoginRefusal.TOKEN) { // Clients that use tokens find the text only if it has no attributes.
             text.attribute(new Attribute(Namespaces.XML, "lang", "en"));
         }
         Element failure = Element.of("failure", Namespaces.SASL)

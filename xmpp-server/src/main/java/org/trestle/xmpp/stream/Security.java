@@ -3,22 +3,25 @@ package org.trestle.xmpp.stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslChannel;
 
-/** What protects a connection below its stream. */
+/** The TLS state of the connection that carries a stream. */
 interface Security {
 
-    /** Whether TLS protects it. Any thread. */
+    /** Whether TLS protects the connection. Thread-safe. */
     boolean isSecured();
 
-    /** The domain that TLS was begun for, or null when nobody said one. */
+    /** Returns the domain for which TLS was negotiated, or null if the client named none. */
     @Nullable
     String serverName();
 
-    /** The connection as SASL sees it. */
+    /** Returns the properties of the connection that SASL depends on. */
     SaslChannel sasl(boolean plainAllowed);
 
-    /** Whether TLS can begin on the stream itself (RFC 6120 5). */
+    /** Whether STARTTLS is possible (RFC 6120 5). */
     boolean canStartTls();
 
-    /** Says {@code <proceed/>} and begins; false when more than {@code <starttls/>} has come already, and nothing happens. */
+    /**
+     * Sends {@code <proceed/>} and starts TLS. Does nothing and returns false if further input has followed
+     * {@code <starttls/>}.
+     */
     boolean startTls(@Nullable String domain);
 }

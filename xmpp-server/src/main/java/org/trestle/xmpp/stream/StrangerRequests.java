@@ -7,7 +7,10 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 
-/** What a client may ask before it has authenticated, one request at a time. On the stream's loop. */
+/**
+ * Handles the IQ requests that a client may send before authentication, one at a time. Confined to the stream's event
+ * loop.
+ */
 final class StrangerRequests {
     private final CarriedStream stream;
     private final StreamHost host;
@@ -18,7 +21,7 @@ final class StrangerRequests {
         this.host = host;
     }
 
-    /** {@code stanza}: null when it was answered already. */
+    /** @param stanza null if the element was invalid and has already been answered */
     void read(@Nullable Stanza stanza, String domain) {
         if (stanza == null) {
             return;

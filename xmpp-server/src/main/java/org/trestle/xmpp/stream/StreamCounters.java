@@ -2,27 +2,27 @@ package org.trestle.xmpp.stream;
 
 import org.trestle.net.Tally;
 
-/** How often things have happened on the streams of one listener, for metrics. Any thread. */
+/** Counts the events on the streams of one listener, for metrics. Thread-safe. */
 public final class StreamCounters {
 
-    /** What is counted. */
+    /** The events that are counted. */
     public enum Event {
-        /** A TLS handshake failed or took too long. */
+        /** A TLS handshake failed or timed out. */
         TLS_FAILED,
         AUTHENTICATED,
-        /** One attempt failed. */
+        /** An authentication attempt failed. */
         AUTHENTICATION_FAILED,
-        /** {@link StreamLimits#authentication()} was over. */
+        /** The {@link StreamLimits#authentication()} timeout expired. */
         TIMED_OUT,
         STANZA_RECEIVED,
         STANZA_SENT,
-        /** A stanza came that cannot be processed, and was answered or dropped. */
+        /** An invalid stanza was answered with an error or dropped. */
         STANZA_REFUSED,
-        /** We ended a stream with an error. */
+        /** The server closed a stream with an error. */
         STREAM_ERROR,
         /** A peer did not read, and {@link StreamLimits#maxWaiting()} was reached. */
         SLOW_PEER_DROPPED,
-        /** Our own mistake ended a stream. */
+        /** An internal error closed a stream. */
         INTERNAL_ERROR
     }
 
@@ -32,7 +32,7 @@ public final class StreamCounters {
         counts.count(event);
     }
 
-    /** How often since the start. */
+    /** Returns the count since the listener started. */
     public long total(Event event) {
         return counts.total(event);
     }

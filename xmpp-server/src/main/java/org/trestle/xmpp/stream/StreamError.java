@@ -7,11 +7,11 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Why a stream ends (RFC 6120 4.9).
+ * A stream error (RFC 6120 4.9).
  *
- * @param text words for the peer's operator, in English, or null
- * @param host where to go instead, only with {@link Condition#SEE_OTHER_HOST}
- * @param application a more exact condition of an extension (RFC 6120 4.9.4), or null
+ * @param text an English description for the peer's operator, or null
+ * @param host the redirection target; only with {@link Condition#SEE_OTHER_HOST}
+ * @param application an application-specific condition (RFC 6120 4.9.4), or null
  */
 public record StreamError(
         Condition condition,
@@ -19,7 +19,7 @@ public record StreamError(
         @Nullable String host,
         @Nullable Element application) {
 
-    /** RFC 6120 4.9.3. */
+    /** The defined conditions (RFC 6120 4.9.3). */
     public enum Condition {
         BAD_FORMAT,
         BAD_NAMESPACE_PREFIX,
@@ -49,7 +49,7 @@ public record StreamError(
 
         private final String element = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-        /** The name of the element that says it. */
+        /** Returns the name of the condition's XML element. */
         public String elementName() {
             return element;
         }
@@ -57,7 +57,7 @@ public record StreamError(
 
     public StreamError {
         if ((host != null) != (condition == Condition.SEE_OTHER_HOST)) {
-            throw new IllegalArgumentException("a host goes with see-other-host, and with nothing else");
+            throw new IllegalArgumentException("see-other-host requires a host, and no other condition may have one");
         }
     }
 
@@ -74,15 +74,16 @@ public record StreamError(
     }
 
     /**
-     * Sends the peer to another host.
+     * Creates an error that redirects the peer to another host.
      *
-     * @param host a host name or address, with a port behind a colon when it is not the usual one (RFC 6120 4.9.3.19)
+     * @param host a host name or address, followed by a colon and the port unless that is the default (RFC 6120
+     *     4.9.3.19)
      */
     public static StreamError seeOtherHost(String host, String text) {
         return new StreamError(Condition.SEE_OTHER_HOST, text, host);
     }
 
-    /** The element {@code stream:error}. */
+    /** Returns the {@code stream:error} element. */
     public Element element() {
         Element.Builder said = Element.of(condition.elementName(), Namespaces.STREAM_ERRORS);
         if (host != null) {

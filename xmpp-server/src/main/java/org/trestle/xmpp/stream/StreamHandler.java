@@ -25,7 +25,7 @@ import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
-/** Carries a stream over a TCP connection: bytes to elements and back, as one XML document each way (RFC 6120 4). */
+/** Transports a stream over TCP, as one XML document in each direction (RFC 6120 4). */
 final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrier {
     private static final Logger LOG = LoggerFactory.getLogger(StreamHandler.class);
 
@@ -71,7 +71,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     ChannelHandlerContext context() {
         ChannelHandlerContext known = context;
         if (known == null) {
-            throw new IllegalStateException("the stream is on no channel yet");
+            throw new IllegalStateException("the stream is not attached to a channel yet");
         }
         return known;
     }
@@ -146,8 +146,9 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
                     null,
                     "tls-failed",
                     why == null
-                            ? "the peer has left during the TLS handshake: it may not trust this server's certificate"
-                            : "TLS did not begin: " + why);
+                            ? "the peer disconnected during the TLS handshake: it may not trust this server's "
+                                    + "certificate"
+                            : "TLS handshake failed: " + why);
             context.close();
         }
         context.fireUserEventTriggered(event);
@@ -207,8 +208,8 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
     private void dropIfNotReading() {
         if (output.waiting() > limits.maxWaiting()) {
             counters.count(Event.SLOW_PEER_DROPPED);
-            LOG.debug("peer does not read and is given up: peer={}", peer);
-            // It would not read an error either.
+            LOG.debug("disconnecting a peer that does not read its output: peer={}", peer);
+            // No stream error is sent, because the peer would not read it.
             abort();
         }
     }
@@ -265,7 +266,7 @@ final class StreamHandler extends ChannelInboundHandlerAdapter implements Carrie
         return inflow.heard();
     }
 
-    /** Bytes that have come behind the element that is being worked on. */
+    /** Returns the number of bytes received after the current element. */
     int buffered() {
         return tokenizer.buffered();
     }

@@ -11,16 +11,16 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What the streams of clients need from above. Any thread. */
+/** The server functions that client streams depend on. Thread-safe. */
 public interface StreamHost {
 
-    /** Whether this is a domain whose accounts log in here; {@code domain} is canonical. */
+    /** Whether this server hosts accounts of this canonical domain. */
     boolean serves(String domain);
 
-    /** Whether logins are taken now; false while the node has no cluster. */
+    /** Whether the node accepts logins. It does not while it has no quorum. */
     boolean accepting();
 
-    /** Where clients are to go instead of this node (RFC 6120 4.9.3.19), or null when they are welcome. */
+    /** Returns the host to which clients are redirected (RFC 6120 4.9.3.19), or null if this node accepts them. */
     @Nullable
     String elsewhere();
 
@@ -36,48 +36,50 @@ public interface StreamHost {
         return false;
     }
 
-    /** Who is told of logins. */
+    /** Returns the listener for login events. */
     default LoginWatch logins() {
         return LoginWatch.NONE;
     }
 
     /**
-     * Answers a request of a client that has not authenticated; null when it must authenticate first. The stage completes on
-     * any thread; a failure is answered with {@code internal-server-error}.
+     * Answers a request from an unauthenticated client, or returns null if the client must authenticate first. The
+     * stage completes on any thread, and a failure is answered with {@code internal-server-error}.
      */
     default @Nullable CompletionStage<Stanza> stranger(String domain, Iq request, InetAddress peer) {
         return null;
     }
 
-    /** Bytes of the largest stanza that this account may send; what is usual when that is more. */
+    /** Returns the account's stanza size limit in bytes. The default limit applies if it is larger. */
     default int largestStanza(BareJid account) {
         return 0;
     }
 
-    /** What a client is sent between its login and the answer that tells it its address. */
+    /** Returns the stanzas to send to a client just before its resource binding result. */
     default List<Stanza> welcome(FullJid newcomer) {
         return List.of();
     }
 
-    /** What stands in the stream features (RFC 6120 4.3.2) beside what the stream negotiates itself. */
+    /**
+     * Returns the stream features (RFC 6120 4.3.2) to advertise in addition to those that the stream layer negotiates.
+     */
     default List<Element> features(boolean authenticated) {
         return List.of();
     }
 
     /**
-     * Claims a resource of an account that has authenticated on this stream.
+     * Binds a resource for the account that has authenticated on this stream.
      *
-     * @param resource what the client asked for, canonical, or null when the server is to choose
-     * @return completes on any thread; a failure is answered with {@code internal-server-error}
+     * @param resource the requested resource in canonical form, or null if the server should choose one
+     * @return a stage that completes on any thread; a failure is answered with {@code internal-server-error}
      */
     CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource);
 
     /**
-     * Lets a stream that has authenticated go on with the session of an earlier one (XEP-0198 5).
+     * Resumes an earlier session on an authenticated stream (XEP-0198 5).
      *
-     * @param id what {@code <enabled/>} said
-     * @param handled how many stanzas the client has taken
-     * @return completes on the loop of the stream, which may be another one than before
+     * @param id the resumption ID from {@code <enabled/>}
+     * @param handled the number of stanzas that the client has handled
+     * @return a stage that completes on the stream's event loop, which may have changed
      */
     CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String id, int handled);
 }

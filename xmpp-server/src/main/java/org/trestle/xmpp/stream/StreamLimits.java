@@ -5,21 +5,21 @@ import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
- * What one connection may take, in time, bytes and numbers.
+ * The time, size and connection limits of a listener.
  *
- * @param beforeAuthentication of the XML until we know the peer
- * @param afterAuthentication of the XML from then on
- * @param maxConnections most connections of this listener at once; for one more the oldest that has not authenticated yet is
- *     closed without a word, or the new one when all have
- * @param maxUnauthenticatedPerPeer most connections of one IPv4 address, or one IPv6 network of 64 bits, that have not
- *     authenticated yet; for one more the oldest is closed without a word
- * @param tlsHandshake longest TLS handshake
- * @param authentication longest time from the connection to the end of the binding or handshake; then
- *     {@code connection-timeout}
- * @param closing longest wait for the peer's end of the stream
- * @param writeLowWater bytes waiting below which a slow peer counts as keeping up again
- * @param writeHighWater bytes waiting above which a peer counts as slow
- * @param maxWaiting bytes waiting above which a peer that does not read is given up
+ * @param beforeAuthentication the XML limits for unauthenticated peers
+ * @param afterAuthentication the XML limits for authenticated peers
+ * @param maxConnections the maximum number of connections; at the limit, an unauthenticated connection is silently
+ *     displaced, or the new one is refused if none can be
+ * @param maxUnauthenticatedPerPeer the maximum number of unauthenticated connections per IPv4 address or IPv6 /64
+ *     network, with the same behavior at the limit
+ * @param tlsHandshake the timeout for the TLS handshake
+ * @param authentication the time from connecting to the end of the binding or handshake, after which the stream is
+ *     closed with {@code connection-timeout}
+ * @param closing how long to wait for the peer to close its stream
+ * @param writeLowWater the pending bytes below which a stream becomes writable again
+ * @param writeHighWater the pending bytes above which a stream is not writable
+ * @param maxWaiting the pending bytes above which the peer is disconnected
  * @param buffers the node-wide budgets for incomplete input and for output before login
  */
 public record StreamLimits(
@@ -35,7 +35,7 @@ public record StreamLimits(
         int maxWaiting,
         BufferBudgets buffers) {
 
-    /** What is right when nobody says otherwise. */
+    /** The default limits. */
     public static final StreamLimits DEFAULT = new StreamLimits(
             XmlLimits.BEFORE_AUTHENTICATION,
             XmlLimits.AFTER_AUTHENTICATION,
@@ -79,8 +79,8 @@ public record StreamLimits(
             throw new IllegalArgumentException("connection limits must be at least 1");
         }
         if (writeLowWater < 1 || writeHighWater < writeLowWater || maxWaiting < writeHighWater) {
-            throw new IllegalArgumentException("write marks must rise: low " + writeLowWater + ", high "
-                    + writeHighWater + ", most " + maxWaiting);
+            throw new IllegalArgumentException("write limits must be in ascending order: low " + writeLowWater
+                    + ", high " + writeHighWater + ", maximum " + maxWaiting);
         }
     }
 }

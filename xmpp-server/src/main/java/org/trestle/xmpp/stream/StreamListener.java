@@ -5,36 +5,47 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** Takes what happens on a stream that is bound or accepted. Called on the loop of the stream; must not block. */
+/**
+ * Receives the events of a bound client stream or an authenticated component stream. It is called on the stream's event
+ * loop and must not block.
+ */
 public interface StreamListener {
 
-    /** A stanza came. Its {@code from} is what the peer wrote: the listener stamps or checks it. */
+    /** Handles a stanza. Its {@code from} is unverified, so the listener must overwrite or check it. */
     void stanza(Stanza stanza);
 
     /**
-     * A stanza came that the stream has understood to the end by itself.
+     * Reports a stanza that the stream layer has handled completely.
      *
-     * @param reply what is to be sent back, or null; the stream does not send it
+     * @param reply the reply that the listener must send, or null
      */
     void answered(@Nullable Stanza reply);
 
-    /** An element came that is no stanza and nothing that the stream knows; false when nobody else knows it either. */
+    /**
+     * Handles a non-stanza element that the stream layer does not know. Returns false if the listener does not know it
+     * either.
+     */
     default boolean nonza(Element element) {
         return false;
     }
 
-    /** The peer keeps up again. */
+    /** Called when the stream has become writable again. */
     void writable();
 
-    /** The stream is over, because one of both has ended it. Called once, and last, unless {@link #broken} is. */
+    /**
+     * Called when either side has closed the stream. Exactly one of this method and {@link #broken} is the final call.
+     */
     void closed();
 
-    /** The connection is gone and nobody has ended the stream on it. Called once, and last, unless {@link #closed} is. */
+    /**
+     * Called when the connection is lost before the stream was closed. Exactly one of this method and {@link #closed}
+     * is the final call.
+     */
     default void broken() {
         closed();
     }
 
-    /** How the stanzas of this stream are acknowledged, or null when they cannot be. */
+    /** Returns the stream management state, or null if this stream does not support stream management. */
     default @Nullable StreamManagement management() {
         return null;
     }

@@ -7,21 +7,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one stream does on its event loop, now or behind what waits already, and the one time limit that runs. A mistake in a
- * task ends this stream and no other.
+ * Runs the tasks and the single timeout of one stream on its event loop. An exception in a task closes only this
+ * stream.
  */
 final class StreamLoop {
     private final Carrier carrier;
     private final Consumer<RuntimeException> failed;
     private @Nullable Future<?> deadline;
 
-    /** {@code failed} is told of what a task throws. */
+    /** @param failed receives the exceptions that tasks throw */
     StreamLoop(Carrier carrier, Consumer<RuntimeException> failed) {
         this.carrier = carrier;
         this.failed = failed;
     }
 
-    /** At once when this thread is the loop. */
+    /** Runs the task immediately if the caller is on the event loop, and queues it otherwise. */
     void run(Runnable task) {
         if (carrier.loop().inEventLoop()) {
             guarded(task);
@@ -30,7 +30,7 @@ final class StreamLoop {
         }
     }
 
-    /** Behind whatever waits for the loop. */
+    /** Queues the task behind those that already wait on the event loop. */
     void later(Runnable task) {
         carrier.loop().execute(() -> guarded(task));
     }
@@ -43,7 +43,7 @@ final class StreamLoop {
         }
     }
 
-    /** Sets the time limit, in place of the one that runs. */
+    /** Replaces the current timeout. */
     void deadline(Duration delay, Runnable task) {
         cancelDeadline();
         deadline = carrier.loop().schedule(() -> guarded(task), delay.toMillis(), TimeUnit.MILLISECONDS);

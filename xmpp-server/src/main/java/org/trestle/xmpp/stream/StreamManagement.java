@@ -4,47 +4,50 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the layer above knows of stanzas that a stream has brought and taken (XEP-0198). Counts are unsigned numbers of 32 bits
- * that begin again at zero. Called on the loop of the stream.
+ * The session's side of stream management (XEP-0198). Counts are unsigned 32-bit numbers that wrap around. Called on
+ * the stream's event loop.
  */
 public interface StreamManagement {
 
     /**
-     * What was agreed with {@code <enabled/>}.
+     * The parameters of {@code <enabled/>}.
      *
-     * @param id by which the stream can be resumed, null when it cannot
-     * @param seconds how long it can be resumed after its connection was lost
+     * @param id the resumption ID, or null if the stream cannot be resumed
+     * @param seconds how long the stream can be resumed after its connection is lost
      */
     record Enabled(@Nullable String id, int seconds) {}
 
     /**
-     * Counts from now on. Called before {@code <enabled/>} is sent, which must not be counted.
+     * Starts counting stanzas. Called before {@code <enabled/>} is sent, which must not be counted.
      *
-     * @param resume whether the client wants to be able to resume the stream
-     * @param seconds for how long at most, or 0 when it does not say
-     * @return null when it was enabled before
+     * @param resume whether the client requests resumption
+     * @param seconds the client's preferred maximum resumption time, or 0 if it states none
+     * @return null if stream management is already enabled
      */
     @Nullable
     Enabled enable(boolean resume, int seconds);
 
-    /** Whether stanzas are counted. */
+    /** Whether stream management is enabled. */
     boolean isEnabled();
 
-    /** The stream is about to end in order: what is withheld from it goes out now. */
+    /** Sends any withheld output, because the stream is about to close gracefully. */
     default void ending() {}
 
-    /** How many stanzas of the client were taken since {@link #enable}. */
+    /** Returns the number of the client's stanzas that the server has handled since {@link #enable}. */
     int handled();
 
-    /** Tells {@code task} on the loop how many were taken until now, once they are not lost when this node is. */
+    /**
+     * Passes the current handled count to {@code task} on the event loop, once those stanzas would survive a failure of
+     * this node.
+     */
     default void whenSafe(IntConsumer task) {
         task.accept(handled());
     }
 
     /**
-     * The client has taken so many stanzas since {@link #enable}.
+     * Records that the client has handled this many stanzas since {@link #enable}.
      *
-     * @return why the stream must end, or null
+     * @return the error with which to close the stream, or null
      */
     @Nullable
     StreamError acknowledged(int count);

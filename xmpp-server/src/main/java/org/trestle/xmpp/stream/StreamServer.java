@@ -24,14 +24,14 @@ import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferGuard;
 
 /**
- * One port with streams on it, of either kind; {@link ClientListener} and {@link ComponentListener} open one. Or none, for
- * connections that another port has accepted: {@link #adopt}.
+ * Serves client or component streams. {@link ClientListener} and {@link ComponentListener} create one for a port. A
+ * server without a port serves the connections that another port passes to {@link #adopt}.
  */
 public final class StreamServer {
-    /** A name of an engine goes with a port, which nobody looks at. */
+    /** An SSL engine requires a port along with the peer name. The value is never used. */
     private static final int XMPP_PORT = 5222;
 
-    /** What one kind of stream puts into the pipeline of a connection that was let in. */
+    /** Builds the pipeline of an admitted connection for one kind of stream. */
     interface Connections {
         CarriedStream open(Connection connection, Admission.Ticket ticket, TlsStart tls, StreamCounters counters);
 
@@ -42,10 +42,10 @@ public final class StreamServer {
     }
 
     /**
-     * A connection that asks to be let in.
+     * A connection that awaits admission.
      *
-     * @param peer the address that counts as the peer's
-     * @param begun whether somebody has looked at its first bytes already, and has taken off TLS if there was any
+     * @param peer the peer's address, as reported by a trusted proxy if there is one
+     * @param begun whether another port has already detected the protocol and set up TLS, if any
      */
     record Connection(Channel channel, InetSocketAddress peer, boolean begun) {}
 
@@ -57,12 +57,12 @@ public final class StreamServer {
         this.initializer = initializer;
     }
 
-    /** Listens nowhere: all its connections are those of {@link #adopt}. */
+    /** Creates a server that receives connections only through {@link #adopt}. */
     static StreamServer withoutPort(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
         return new StreamServer(null, new Initializer(limits, tls, connections));
     }
 
-    /** Listens; fails with the {@link java.io.IOException} of the socket. */
+    /** Starts listening. The stage fails with the socket's {@link java.io.IOException} if binding fails. */
     static CompletionStage<StreamServer> listen(
             EventLoopGroup group,
             InetSocketAddress address,
@@ -107,7 +107,7 @@ public final class StreamServer {
         return new WriteBufferWaterMark(limits.writeLowWater(), limits.writeHighWater());
     }
 
-    /** Lets connections in, and builds their pipelines. */
+    /** Admits connections and builds their pipelines. */
     static final class Initializer extends ChannelInitializer<Channel> {
         final Entrance entrance;
         private final StreamLimits limits;
@@ -141,7 +141,7 @@ public final class StreamServer {
                     connections.open(connection, ticket, domain -> handler(channel, domain), entrance.counters());
             channel.closeFuture().addListener(closed -> entrance.remove(stream));
             if (!entrance.add(stream)) {
-                // the port was closed meanwhile, and whoever closed it may have missed this connection
+                // The port was closed concurrently, and the closing thread may have missed this connection.
                 channel.close();
             }
         }
@@ -162,30 +162,31 @@ public final class StreamServer {
                 : InetSocketAddress.createUnresolved("local", 0);
     }
 
-    /** Where it listens. */
+    /** Returns the listening address. */
     public InetSocketAddress address() {
         return internet(socket == null ? null : socket.address());
     }
 
-    /** Who was let in, and what has happened since. */
+    /** Returns the admission state and the counters of this server. */
     public Entrance entrance() {
         return initializer.entrance;
     }
 
     /**
-     * Takes a connection over that another port has accepted, under the limits of this one. Call this on the connection's loop,
-     * with no handlers on it but that of TLS, and one that gives on what has been read already.
+     * Takes over a connection that another port has accepted, and applies this server's limits. Must be called on the
+     * connection's event loop. The pipeline may contain only the TLS handler and a handler that replays the bytes
+     * already read.
      *
-     * @param peer the address that counts as the peer's
+     * @param peer the peer's address, as reported by a trusted proxy if there is one
      */
     public void adopt(Channel channel, InetSocketAddress peer) {
-        if (channel.isActive()) { // or nobody would hear of its end any more
+        if (channel.isActive()) { // A closed channel would never report its end to the stream.
             channel.config().setWriteBufferWaterMark(waterMark(initializer.limits));
             initializer.enter(new Connection(channel, peer, true));
         }
     }
 
-    /** Closes the port, then ends all streams; completes when the last of them is over. */
+    /** Closes the port and then all streams. Completes when the last connection has closed. */
     public CompletionStage<Void> close(StreamError error) {
         if (socket == null) {
             return entrance().close(error);

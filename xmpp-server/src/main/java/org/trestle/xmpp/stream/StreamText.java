@@ -7,33 +7,36 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * The parts of a stream that are written by hand, because they have the prefix {@code stream} or never end: start tags and
- * stream errors. RFC 6120 4.8.5 lets every prefix do, but many clients know this one only.
+ * Serializes stream headers, features and errors directly, because they use the prefix {@code stream} or have no end
+ * tag. RFC 6120 4.8.5 allows any prefix, but many clients recognize only this one.
  */
 final class StreamText {
     static final String END = "</stream:stream>";
 
-    /** What the start tag of a stream declares, for elements that stand on their own. */
+    /** The namespace declarations of a stream header, for elements that are sent as separate documents. */
     static final String DECLARATIONS = " xmlns='" + Namespaces.CLIENT + "' xmlns:stream='" + Namespaces.STREAM + "'";
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private StreamText() {}
 
-    /** An id that nobody can guess (RFC 6120 4.7.3): 128 random bits. */
+    /** Returns an unpredictable stream ID of 128 random bits (RFC 6120 4.7.3). */
     static String newId() {
         byte[] bytes = new byte[16];
         RANDOM.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
     }
 
-    /** Our start tag. One to a component has no version and hence no features (XEP-0114 3). */
+    /**
+     * Returns the server's stream header. A header for a component has no version and therefore no features (XEP-0114
+     * 3).
+     */
     static String open(OwnHeader header) {
         return "<?xml version='1.0'?><stream:stream xmlns='" + header.content() + "' xmlns:stream='" + Namespaces.STREAM
                 + "'" + attributes(header) + '>';
     }
 
-    /** What our start tag says, whatever its name is. */
+    /** Returns the header attributes that all transports share. */
     static String attributes(OwnHeader header) {
         String attributes = XmlWriter.text(
                 Element.of("s", "")
@@ -47,7 +50,7 @@ final class StreamText {
                 + (header.versioned() ? " xml:lang='en'" : "");
     }
 
-    /** An element with the prefix {@code stream}, with all that it needs to stand on its own. */
+    /** Adds the namespace declarations that make an element with the prefix {@code stream} a separate document. */
     static String alone(String element) {
         int name = "<stream:".length();
         while (Character.isLetter(element.charAt(name))) {

@@ -3,27 +3,27 @@ package org.trestle.xmpp.stream;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Texts of a WebSocket as a server writes them, each whole and without a mask (RFC 6455 5.2). They are made where they are sent
- * from: room for the head is left, and filled when the length is known.
+ * Writes unfragmented, unmasked WebSocket text frames (RFC 6455 5.2) directly into the output buffer. Space for the
+ * header is reserved first, and filled in when the length is known.
  */
 final class TextFrames {
     private static final int WHOLE_TEXT = 0x81;
     private static final int LONGEST_SHORT = 125;
     private static final int TWO_OCTETS = 126;
     private static final int EIGHT_OCTETS = 127;
-    /** Of most texts, whose length has two octets. */
+    /** The header size of most frames, which have a two-byte length. */
     private static final int HEAD = 4;
 
     private TextFrames() {}
 
-    /** The text may be written behind what is there; returns where its frame begins. */
+    /** Reserves a frame header, after which the caller appends the payload. Returns the offset of the frame. */
     static int begin(ByteBuf out) {
         int from = out.writerIndex();
         out.writeInt(0);
         return from;
     }
 
-    /** The text is there. */
+    /** Completes the header of the frame at this offset. */
     static void end(ByteBuf out, int from) {
         int length = out.writerIndex() - from - HEAD;
         int head = length <= LONGEST_SHORT ? 2 : length <= 0xffff ? HEAD : 10;

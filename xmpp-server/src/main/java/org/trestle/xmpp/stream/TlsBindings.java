@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.TlsExporter;
 
-/** The channel bindings of one TLS connection; their data is made only when a client binds by it. */
+/** The channel bindings of one TLS connection. Binding data is computed only when a client uses it. */
 final class TlsBindings implements ChannelBindings {
     static final String SERVER_END_POINT = "tls-server-end-point";
 
@@ -26,7 +26,7 @@ final class TlsBindings implements ChannelBindings {
     private final @Nullable X509Certificate own;
     private final List<String> types;
 
-    /** @param exporterSecret where the session itself exports no keys */
+    /** @param exporterSecret the secret to use if the session itself cannot export keying material */
     TlsBindings(SSLSession session, byte @Nullable [] exporterSecret) {
         this.session = session;
         this.exporterSecret = session.getProtocol().equals("TLSv1.3") ? exporterSecret : null;
@@ -57,7 +57,7 @@ final class TlsBindings implements ChannelBindings {
         };
     }
 
-    /** RFC 5929 4.1. */
+    /** Returns the hash of the server's certificate (RFC 5929 4.1). */
     private byte @Nullable [] serverEndPoint() {
         String hash = own == null ? null : hash(own);
         if (own == null || hash == null) {
@@ -70,7 +70,10 @@ final class TlsBindings implements ChannelBindings {
         }
     }
 
-    /** The hash of the certificate's signature; SHA-256 in place of MD5 and SHA-1; null when it has none of its own. */
+    /**
+     * Returns the hash algorithm of the certificate's signature, with SHA-256 replacing MD5 and SHA-1, or null if it
+     * has none.
+     */
     private static @Nullable String hash(X509Certificate certificate) {
         String signature = certificate.getSigAlgName().toUpperCase(Locale.ROOT);
         int with = signature.indexOf("WITH");
@@ -86,7 +89,7 @@ final class TlsBindings implements ChannelBindings {
         };
     }
 
-    /** The name of this signature says nothing: its hash is a parameter (RFC 4055 3.1), and SHA-1 when there is none. */
+    /** RSASSA-PSS specifies its hash algorithm as a parameter (RFC 4055 3.1), which defaults to SHA-1. */
     private static String hashOfParameters(X509Certificate certificate) {
         byte[] encoded = certificate.getSigAlgParams();
         if (encoded == null) {

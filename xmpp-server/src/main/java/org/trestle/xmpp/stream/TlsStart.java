@@ -3,13 +3,13 @@ package org.trestle.xmpp.stream;
 import io.netty.handler.ssl.SslHandler;
 import org.jspecify.annotations.Nullable;
 
-/** Begins TLS on a connection. */
+/** Creates the TLS handler for a connection. */
 interface TlsStart {
 
     /**
-     * The handler of one handshake.
+     * Returns the handler for one handshake.
      *
-     * @param domain whose certificate to show when the client asks for none by name (SNI); null when there is none either
+     * @param domain the domain whose certificate to present if the client sends no SNI name, or null
      */
     SslHandler handler(@Nullable String domain);
 }

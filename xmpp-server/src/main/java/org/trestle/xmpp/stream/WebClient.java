@@ -7,13 +7,13 @@ import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.auth.scram.ChannelBindings;
 
 /**
- * A client that has come by HTTP. TLS is below its stream, perhaps with a proxy of ours, so a login cannot be bound to it; and
- * browsers do not let their pages do so.
+ * A client that connects over HTTP. Channel binding is unavailable, because a proxy may terminate TLS and browsers do
+ * not expose the binding data to scripts.
  *
- * @param address that counts as the client's
- * @param isSecured whether it speaks HTTPS
- * @param host the name that it has asked for, and the port when there was one, as in a URL
- * @param query what else its URL says
+ * @param address the client's address, as reported by a trusted proxy if there is one
+ * @param isSecured whether the client uses HTTPS
+ * @param host the requested host and optional port, as in a URL
+ * @param query the query parameters of the URL
  */
 public record WebClient(InetSocketAddress address, boolean isSecured, String host, WebQuery query) implements Security {
 
@@ -39,16 +39,16 @@ public record WebClient(InetSocketAddress address, boolean isSecured, String hos
 
     @Override
     public boolean startTls(@Nullable String domain) {
-        throw new IllegalStateException("TLS is below HTTP, or nowhere");
+        throw new IllegalStateException("STARTTLS is not possible over HTTP");
     }
 
-    /** Where this client finds the same service on another host; {@code other} may have a port, which is one of XMPP. */
+    /** Returns the URL of the same service on another host. A port in {@code other} is an XMPP port and is ignored. */
     String elsewhere(String scheme, String other, String path) {
         return scheme + (isSecured ? "s" : "") + "://" + other.substring(0, end(other)) + host.substring(end(host))
                 + path;
     }
 
-    /** Where the port begins, with its colon. */
+    /** Returns the index of the colon before the port, or the length if there is no port. */
     private static int end(String host) {
         int colon = host.lastIndexOf(':');
         return colon > host.lastIndexOf(']') ? colon : host.length();

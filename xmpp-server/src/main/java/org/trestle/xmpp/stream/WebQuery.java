@@ -4,19 +4,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client's URL says behind the question mark, as pages of conferences write it. Words of a stranger: they say what somebody
- * wants, not what he may. Empty when it is not said.
+ * The query parameters that conferencing web clients add to their URL. They are untrusted and grant no permissions. A
+ * missing parameter is empty.
  *
- * @param room the name of the meeting that he is about to enter
- * @param prefix whose meeting it is, where several share a server
- * @param token with which he logs in; of a session, only one that was found to be right
- * @param previous the identity of the session that he wants to resume
+ * @param room the name of the meeting that the client is about to join
+ * @param prefix the tenant of the meeting, if several share a server
+ * @param token the login token; a session keeps it only if it was verified
+ * @param previous the ID of the session that the client wants to resume
  */
 public record WebQuery(String room, String prefix, String token, String previous) {
-    /** Of a client that has not come by HTTP. */
+    /** The value for a client that does not use HTTP. */
     public static final WebQuery NONE = new WebQuery("", "", "", "");
 
-    /** {@code parameters}: the value of a name, or null. */
+    /** @param parameters returns the value of a parameter, or null */
     public static WebQuery of(Function<String, @Nullable String> parameters) {
         return new WebQuery(
                 text(parameters.apply("room")),
@@ -33,7 +33,7 @@ public record WebQuery(String room, String prefix, String token, String previous
         return value == null ? "" : value;
     }
 
-    /** Without what nobody else is to see. */
+    /** Omits the token and the resumption ID, which are secret. */
     @Override
     public String toString() {
         return "room=" + room + " prefix=" + prefix;

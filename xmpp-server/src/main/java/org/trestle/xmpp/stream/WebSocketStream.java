@@ -28,12 +28,12 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** Carries a stream over a WebSocket: one document in each message (RFC 7395). */
+/** Transports a stream over a WebSocket, with one XML document per message (RFC 7395). */
 final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carrier {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketStream.class);
     private static final String FRAMING = " xmlns='" + FramedElements.FRAMING + "'";
 
-    /** There are clients that compare it letter by letter. */
+    /** Some clients compare this element character by character. */
     private static final String CLOSE = "<close xmlns=\"" + FramedElements.FRAMING + "\" />";
 
     private final WebClient client;
@@ -49,7 +49,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     private @Nullable ChannelHandlerContext context;
     private @Nullable BufferGuard guard;
 
-    /** {@code known}: called once the client has logged in. */
+    /** @param known called when the client has authenticated */
     WebSocketStream(
             WebClient client,
             StreamLimits limits,
@@ -74,7 +74,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     private ChannelHandlerContext context() {
         ChannelHandlerContext there = context;
         if (there == null) {
-            throw new IllegalStateException("the stream is on no channel yet");
+            throw new IllegalStateException("the stream is not attached to a channel yet");
         }
         return there;
     }
@@ -91,7 +91,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
         context().channel().config().setAutoRead(on);
     }
 
-    // What the connection tells.
+    // Channel events.
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
@@ -158,9 +158,9 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
         }
     }
 
-    // What we say.
+    // Output.
 
-    /** Nothing stands before its first letters: there are clients that look at the text. */
+    /** Nothing may precede {@code <open}, because some clients match the raw text. */
     @Override
     public void open(OwnHeader header, @Nullable List<Element> features) {
         output.xml("<open" + FRAMING + StreamText.attributes(header) + "/>");
@@ -184,24 +184,24 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
     private void dropIfNotReading() {
         if (output.waiting() > limits.maxWaiting()) {
             entrance.counters().count(Event.SLOW_PEER_DROPPED);
-            LOG.debug("peer does not read and is given up: peer={}", client.address());
+            LOG.debug("disconnecting a peer that does not read its output: peer={}", client.address());
             abort();
         }
     }
 
-    /** White space is no frame; each browser answers this one by itself (RFC 7395 3.8). */
     @Override
     public void flush() {
         output.flushGathered();
     }
 
+    /** Sends a ping, which every browser answers automatically, because whitespace is not a valid frame (RFC 7395 3.8). */
     @Override
     public void keepAlive() {
         output.flushGathered();
         context().writeAndFlush(new PingWebSocketFrame());
     }
 
-    /** Another host is no error here, but stands in the end of the stream (RFC 7395 3.6.1). */
+    /** A redirection is sent as an attribute of {@code <close/>} instead of as a stream error (RFC 7395 3.6.1). */
     @Override
     public void end(@Nullable StreamError error) {
         inflow.untilTheEnd();
@@ -244,7 +244,7 @@ final class WebSocketStream extends ChannelInboundHandlerAdapter implements Carr
         output.watchBuffers(watch);
     }
 
-    // The rest.
+    // State and flow control.
 
     @Override
     public EventLoop loop() {

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
 import org.trestle.net.admission.Handshake;
 
-/** Clients that come by HTTP, under limits of their own, which are those of one port. Any thread. */
+/** Serves WebSocket and BOSH clients, which together have the limits of one port. Thread-safe. */
 public final class WebStreams {
-    /** Where WebSockets are opened. */
+    /** The path of the WebSocket endpoint. */
     public static final String WEB_SOCKET = "/xmpp-websocket";
 
-    /** Where requests go that carry streams. */
+    /** The path of the BOSH endpoint. */
     public static final String BOSH = "/http-bind";
 
     private final Map<String, BoshStream> sessions = new ConcurrentHashMap<>();
@@ -27,7 +27,7 @@ public final class WebStreams {
     private final Entrance entrance;
     private volatile boolean accepting = true;
 
-    /** {@code loops}: see {@link org.trestle.net.Transports#group}. */
+    /** @param loops see {@link org.trestle.net.Transports#group} */
     public WebStreams(EventLoopGroup loops, ClientSettings settings, StreamHost host) {
         this.loops = loops;
         this.settings = settings;
@@ -60,10 +60,10 @@ public final class WebStreams {
     }
 
     /**
-     * Serves a client on a WebSocket. Call this on the connection's loop.
+     * Serves a client on a WebSocket. Must be called on the connection's event loop.
      *
-     * @param known called once the client has logged in
-     * @return what takes its frames; null when a limit is reached or this node accepts no clients
+     * @param known called when the client has authenticated
+     * @return the handler for the frames, or null if a limit is reached or this node accepts no clients
      */
     public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable known) {
         Handshake tls = Handshake.detachFrom(channel);
@@ -86,10 +86,11 @@ public final class WebStreams {
     }
 
     /**
-     * Serves a client that has no WebSocket, one request at a time (XEP-0124).
+     * Handles one BOSH request (XEP-0124).
      *
-     * @param gone completes when the client will not hear the answer
-     * @return the content of the answer, which may come much later; fails with {@link OverloadedException} if a new session is refused
+     * @param gone completes if the client disconnects before the response is sent
+     * @return the response body, which may come much later; fails with {@link OverloadedException} if a new session is
+     *     refused
      */
     public CompletionStage<byte[]> bosh(byte[] content, WebClient client, CompletableFuture<Void> gone) {
         BoshBody body = BoshBody.read(content);
@@ -109,7 +110,7 @@ public final class WebStreams {
         return answer;
     }
 
-    /** Whether a client that has logged in sends this to {@link #bosh}; the beginning of it is enough. */
+    /** Whether this BOSH request belongs to an authenticated session. The beginning of the body is sufficient. */
     public boolean knows(byte[] content) {
         BoshBody body = BoshBody.read(content);
         String sid = body == null ? null : body.attribute("sid");
@@ -117,7 +118,7 @@ public final class WebStreams {
         return session != null && session.isKnown();
     }
 
-    /** Null when a limit is reached. */
+    /** Creates a BOSH session, or returns null if a limit is reached. */
     private @Nullable BoshStream begin(BoshBody first, WebClient client) {
         if (settings.gate().refuses(client.address(), client.isSecured())) {
             return null;

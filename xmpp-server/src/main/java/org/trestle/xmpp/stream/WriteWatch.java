@@ -1,11 +1,11 @@
 package org.trestle.xmpp.stream;
 
-/** Hears what has become of the stanzas of a stream. On its loop. */
+/** Observes when the stanzas of a stream are written to the socket. Called on the stream's event loop. */
 public interface WriteWatch {
 
-    /** So many stanzas have been given to the socket since the stream began; the count begins again at zero. */
+    /** Reports the number of stanzas written to the socket since the stream began. The count wraps around. */
     void written(int stanzas);
 
-    /** The connection is gone: no more will be. */
+    /** Reports that the connection has closed, so that no more stanzas will be written. */
     void over();
 }

@@ -8,99 +8,104 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The stream of a client (RFC 6120) or of a component (XEP-0114). All methods but {@link #id}, {@link #loop}, {@link #peer}, {@link #secured} and {@link #endedByPeer} are
- * called on its event loop only; others hop with {@code loop().execute(…)}.
+ * The stream of a client (RFC 6120) or a component (XEP-0114). All methods except {@link #id}, {@link #loop},
+ * {@link #peer}, {@link #secured} and {@link #endedByPeer} must be called on its event loop. Other threads use
+ * {@code loop().execute(…)}.
  */
 public interface XmppStream {
 
-    /** The stream id that we gave (RFC 6120 4.7.3), unpredictable; good for logs. */
+    /** Returns the unpredictable stream ID that the server assigned (RFC 6120 4.7.3). It is suitable for logs. */
     String id();
 
     EventLoop loop();
 
-    /** The address of the peer as we see it. */
+    /** Returns the peer's address. */
     InetSocketAddress peer();
 
-    /** Ours, to which the peer has connected; 0 for the web, whose clients keep theirs when they are sent elsewhere. */
+    /** Returns the local port, or 0 for web clients, which keep their port when they are redirected. */
     default int port() {
         return 0;
     }
 
-    /** What the client's URL says, when it has one. */
+    /** Returns the query parameters of a web client's URL. */
     default WebQuery query() {
         return WebQuery.NONE;
     }
 
-    /** Whether TLS protects it. */
+    /** Whether TLS protects the stream. */
     boolean secured();
 
     /**
-     * Sends a stanza; flushed with all others of this turn of the loop. Before the answer to the bind or handshake is out it
-     * waits until then.
+     * Sends a stanza, which is flushed at the end of the current event loop iteration. Stanzas are queued until the
+     * result of the binding or handshake has been sent.
      *
-     * @return false when the stream is over: the stanza was not sent
+     * @return false if the stream has ended and the stanza was not sent
      */
     boolean send(Stanza stanza);
 
-    /** Tells {@code watch} from now on what is given to the socket; a stream without one of its own never does. */
+    /** Reports socket writes to {@code watch} from now on. Only TCP streams report them. */
     default void watch(WriteWatch watch) {}
 
     /** Reports the memory that this stream holds to {@code watch} from now on, instead of to the previous watch. */
     default void watchBuffers(BufferWatch watch) {}
 
-    /** Whether the peer keeps up. When false, stop what feeds it until {@link StreamListener#writable()}. */
+    /**
+     * Whether the peer reads fast enough. If not, senders should pause until {@link StreamListener#writable()} is
+     * called.
+     */
     boolean writable();
 
-    /** Stops or goes on reading what the peer sends, so that a receiver that is slow slows its senders. */
+    /** Enables or disables reading from the peer, so that a slow recipient can apply backpressure to its senders. */
     void reading(boolean on);
 
-    /** Whether anything came from the peer since this was asked last, and be it a white space (RFC 6120 4.6.1). */
+    /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
     boolean heard();
 
-    /** Whether the peer has ended its stream in order. Any thread. */
+    /** Whether the peer has closed its stream gracefully. Thread-safe. */
     boolean endedByPeer();
 
-    /** Sends a white space, so that a connection that is gone is noticed, and whoever is in between keeps it open. */
+    /** Sends a keepalive, which detects a dead connection and keeps intermediaries from closing an idle one. */
     void keepAlive();
 
-    /** What was sent need not wait for the end of this turn of the loop. */
+    /** Flushes the output without waiting for the end of the event loop iteration. */
     default void flush() {}
 
     /**
-     * Ends the stream: sends the error when there is one, then the end of the stream, waits a bounded time for the end of
-     * the peer's, and closes the connection. {@link StreamListener#closed()} follows.
+     * Sends the error, if any, and the closing tag, waits a limited time for the peer's closing tag, and closes the
+     * connection. {@link StreamListener#closed()} follows.
      */
     void close(@Nullable StreamError error);
 
     /**
-     * Ends the stream likewise, but what the peer had under way is still taken: {@link StreamListener#closed()} follows only
-     * when the peer has ended its own stream, or after the same bounded time.
+     * Like {@link #close}, but still delivers the peer's in-flight stanzas. {@link StreamListener#closed()} follows
+     * only when the peer has closed its stream or the timeout has expired.
      */
     default void part(StreamError error) {
         close(error);
     }
 
-    /** Ends the stream likewise, and tells its listener nothing more: what was done on it goes on elsewhere. */
+    /** Like {@link #close}, but does not notify the listener, because the session continues on another stream. */
     void abandon(StreamError error);
 
     /**
-     * Closes the connection without a word, and tells its listener nothing more: to the peer it is lost, so that it goes on elsewhere
-     * (XEP-0198 5).
+     * Closes the connection silently and does not notify the listener. The peer sees a lost connection, and can resume
+     * its session elsewhere (XEP-0198 5).
      */
     void drop();
 
-    /** When what the peer has authenticated with expires (RFC 6120 13.7.2.3); null when it does not. */
+    /** Returns when the peer's credentials expire (RFC 6120 13.7.2.3), or null if they do not. */
     @Nullable
     Instant validUntil();
 
-    /** Asks the peer how many stanzas it has taken (XEP-0198 4). */
+    /** Requests an acknowledgement from the peer (XEP-0198 4). */
     void request();
 
     /**
-     * Moves the connection to another event loop, on which everything of this stream happens from then on. Only while the
-     * stream waits for an answer from above, and reads nothing.
+     * Moves the stream permanently to another event loop. This is allowed only while the stream has suspended its input
+     * to wait for a result from the host.
      *
-     * @return completes on the new loop; also when the connection was lost meanwhile, which is told there
+     * @return a stage that completes on the new loop, even if the connection is lost; the loss is then reported on that
+     *     loop
      */
     CompletionStage<Void> moveTo(EventLoop loop);
 }

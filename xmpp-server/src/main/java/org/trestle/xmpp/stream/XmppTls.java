@@ -8,21 +8,24 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.trestle.net.ExporterSecrets;
 import org.trestle.net.ServerTls;
 
-/** TLS on the ports of clients and components. */
+/** Creates the TLS contexts of the client and component ports. */
 public final class XmppTls {
-    /** The application protocol name of clients (XEP-0368). */
+    /** The ALPN protocol name for clients (XEP-0368). */
     public static final String ALPN_CLIENT = "xmpp-client";
 
     private XmppTls() {}
 
-    /** For clients, which log in with certificates of these authorities, too: {@link ServerTls#context}. */
+    /**
+     * Creates the context for clients, which may authenticate with certificates from these CAs. See
+     * {@link ServerTls#context}.
+     */
     public static SslContext forClients(
             X509ExtendedKeyManager keys, List<X509Certificate> authorities, ServerTls.Provider provider)
             throws SSLException {
         return ExporterSecrets.follow(ServerTls.context(keys, authorities, provider, ALPN_CLIENT));
     }
 
-    /** For components, which negotiate no application protocol. */
+    /** Creates the context for components, which do not use ALPN. */
     public static SslContext forComponents(X509ExtendedKeyManager keys, ServerTls.Provider provider)
             throws SSLException {
         return ServerTls.context(keys, provider);

@@ -9,7 +9,7 @@ package org.trestle.xmpp.xml;
  */
 public record Attribute(String namespace, String name, String value) {
 
-    /** An attribute without a prefix. */
+    /** Creates an attribute without a prefix. */
     public Attribute(String name, String value) {
         this("", name, value);
     }

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.xml;
 
-/** Carries a violation from the depth of the tokenizer to its surface, where it becomes a value. Has no stack trace. */
+/** Propagates a violation from the scanners to the tokenizer, which returns it as a token. It has no stack trace. */
 final class Broken extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

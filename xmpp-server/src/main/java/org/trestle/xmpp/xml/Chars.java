@@ -1,6 +1,6 @@
 package org.trestle.xmpp.xml;
 
-/** Which bytes and characters XML allows where (XML 1.0 2.2, 2.3), and UTF-8 (RFC 3629). */
+/** Classifies bytes and characters according to XML 1.0 2.2 and 2.3, and validates UTF-8 (RFC 3629). */
 final class Chars {
     private static final byte TEXT = 1;
     private static final byte VALUE = 2;
@@ -31,12 +31,15 @@ final class Chars {
         return kinds;
     }
 
-    /** ASCII that may stand in text and needs no second look. */
+    /** Whether the byte is an ASCII character that is valid in text without further checks. */
     static boolean isPlainText(byte b) {
         return (KIND[b & 0xff] & TEXT) != 0;
     }
 
-    /** ASCII that may stand in an attribute value and needs no second look; quotes are the caller's. */
+    /**
+     * Whether the byte is an ASCII character that is valid in an attribute value without further checks. The caller
+     * handles quotes.
+     */
     static boolean isPlainValue(byte b) {
         return (KIND[b & 0xff] & VALUE) != 0;
     }
@@ -45,7 +48,7 @@ final class Chars {
         return (KIND[b & 0xff] & BLANK) != 0;
     }
 
-    /** ASCII that may stand in a name without its colon. */
+    /** Whether the byte is an ASCII name character other than the colon. */
     static boolean isAsciiName(byte b) {
         return (KIND[b & 0xff] & NAME) != 0;
     }
@@ -55,9 +58,9 @@ final class Chars {
     }
 
     /**
-     * The number of bytes of the character at {@code at}, which is not ASCII; 0 when more bytes are needed to say.
+     * Returns the length in bytes of the non-ASCII character at {@code at}, or 0 if more bytes are needed.
      *
-     * @throws Broken when it is not UTF-8, or not a character of XML
+     * @throws Broken if the bytes are not UTF-8 or not a valid XML character
      */
     static int length(byte[] in, int at, int stop) {
         int lead = in[at] & 0xff;
@@ -82,7 +85,7 @@ final class Chars {
         return length;
     }
 
-    /** The code point of {@code length} bytes that {@link #length} has passed. */
+    /** Decodes a character that {@link #length} has validated. */
     static int codePoint(byte[] in, int at, int length) {
         int value = in[at] & (0xff >> (length + 1));
         for (int i = 1; i < length; i++) {

@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one first-level element, or the header, through the buffer. Goes on where it stopped when bytes were missing; all
- * positions are relative to the start of the element, because the buffer moves between calls.
+ * Scans one first-level element or stream header incrementally, and continues where it stopped when more bytes arrive.
+ * All positions are relative to the start of the element, because the buffer can move between calls.
  */
 final class ChildScanner {
     private static final byte[] CDATA = {'<', '!', '[', 'C', 'D', 'A', 'T', 'A', '['};
@@ -32,7 +32,7 @@ final class ChildScanner {
 
     private Inside inside = Inside.TAG;
     private int at;
-    /** Where the tag begins that is being scanned, and the quote that it is in, or 0. */
+    /** The start of the tag that is being scanned. */
     private int tagFrom;
 
     private byte quote;
@@ -53,12 +53,12 @@ final class ChildScanner {
         prefixes.withLimits(limits);
     }
 
-    /** Whether a part of the element has been scanned. */
+    /** Whether scanning of the element has begun. */
     boolean begun() {
         return at > 0;
     }
 
-    /** The length of the element when it is whole. */
+    /** Returns the number of bytes scanned, which is the element's length once it is complete. */
     int scanned() {
         return at;
     }
@@ -71,7 +71,7 @@ final class ChildScanner {
         return emptyHeader;
     }
 
-    /** Makes ready for the next first-level element. */
+    /** Prepares for the next first-level element. */
     void reset() {
         inside = Inside.TAG;
         at = 0;
@@ -85,7 +85,7 @@ final class ChildScanner {
         prefixes.leaveChild();
     }
 
-    /** Goes on to the end of the element or header, or to {@code stop}; true when the end is reached. */
+    /** Scans to the end of the element or header, or to {@code stop}. Returns true if the end was reached. */
     boolean scan(byte[] in, int base, int stop, boolean child) {
         while (true) {
             if (inside == Inside.TAG) {
@@ -108,7 +108,7 @@ final class ChildScanner {
         }
     }
 
-    /** To behind the {@code >} that is in no quotes. */
+    /** Advances past the next unquoted {@code >}. */
     private boolean scanTag(byte[] in, int base, int stop) {
         int i = base + Math.max(at, tagFrom + 1);
         byte q = quote;
@@ -133,7 +133,7 @@ final class ChildScanner {
         return false;
     }
 
-    /** To the next tag or CDATA section; false when bytes are missing. */
+    /** Advances to the next tag or CDATA section. Returns false if more bytes are needed. */
     private boolean scanText(byte[] in, int base, int stop) {
         int i = ContentScan.text(in, base + at, stop);
         at = i - base;
@@ -176,14 +176,14 @@ final class ChildScanner {
         return whole;
     }
 
-    /** Takes the tag that was read; true when the first-level element ends with it. */
+    /** Processes the tag that was just read. Returns true if it ends the first-level element. */
     private boolean tagDone(byte[] in, int base) {
         int level = open.size();
         if (tag.end) {
             return level == 0 ? streamEnd(in) : endTag(in, base, level);
         }
         if (level + (tag.empty ? 0 : 1) > limits.maxDepth()) {
-            throw Broken.limit("more than " + limits.maxDepth() + " elements inside each other");
+            throw Broken.limit("elements are nested more than " + limits.maxDepth() + " levels deep");
         }
         count(in);
         prefixes.declare(tag, in, base, level);
@@ -212,7 +212,7 @@ final class ChildScanner {
 
     private boolean endTag(byte[] in, int base, int level) {
         if (!open.popIf(in, base, tag.nameFrom, tag.nameTo)) {
-            throw Broken.notWellFormed("an end tag that does not fit its start tag");
+            throw Broken.notWellFormed("an end tag does not match its start tag");
         }
         if (level == 1) {
             contentTo = tagFrom;
@@ -224,13 +224,13 @@ final class ChildScanner {
 
     private boolean streamEnd(byte[] in) {
         if (!Arrays.equals(in, tag.nameFrom, tag.nameTo, streamName, 0, streamName.length)) {
-            throw Broken.notWellFormed("an end tag that does not fit the stream header");
+            throw Broken.notWellFormed("an end tag does not match the stream header");
         }
         streamEnd = true;
         return true;
     }
 
-    /** The header, when it is whole. */
+    /** Returns the stream header, which must have been scanned completely. */
     StartTag header(byte[] in, int base) {
         if (tag.end) {
             throw Broken.notWellFormed("an end tag before the stream header");
@@ -255,7 +255,7 @@ final class ChildScanner {
         return new StartTag(namespace, tag.local(), attributes, defaultNamespace);
     }
 
-    /** The first-level element, when it is whole. */
+    /** Returns the first-level element, which must have been scanned completely. */
     Token.Child child(byte[] in, int base) {
         StartTag start = Objects.requireNonNull(startTag);
         if (contentTo == contentFrom) {

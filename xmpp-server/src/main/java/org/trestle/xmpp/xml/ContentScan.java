@@ -1,13 +1,13 @@
 package org.trestle.xmpp.xml;
 
-/** Walks over the text between tags, and checks that XML allows it. Says where it has stopped, and keeps nothing. */
+/** Validates the text between tags. The methods are stateless and return the position at which they stopped. */
 final class ContentScan {
     /** The length of {@code ]]>}. */
     static final int CDATA_END = 3;
 
     private ContentScan() {}
 
-    /** To the next {@code <}, or to where bytes are missing. */
+    /** Scans to the next {@code <}, or until more bytes are needed. */
     static int text(byte[] in, int from, int stop) {
         int i = from;
         while (i < stop) {
@@ -37,7 +37,10 @@ final class ContentScan {
         return i;
     }
 
-    /** Behind a bracket that does not begin {@code ]]>}, which text must not have; negative when bytes are missing. */
+    /**
+     * Returns the position after a bracket, or a negative number if more bytes are needed. Text must not contain
+     * {@code ]]>}.
+     */
     private static int bracketEnd(byte[] in, int i, int stop) {
         if (i + 1 >= stop || (in[i + 1] == ']' && i + 2 >= stop)) {
             return -1;
@@ -52,7 +55,7 @@ final class ContentScan {
         return i + 2 < stop && in[i] == ']' && in[i + 1] == ']' && in[i + 2] == '>';
     }
 
-    /** To the next {@code ]]>}, or to where bytes are missing. */
+    /** Scans to the next {@code ]]>}, or until more bytes are needed. */
     static int cdata(byte[] in, int from, int stop) {
         int i = from;
         while (i < stop) {

@@ -4,19 +4,19 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 
 /**
- * Counts the distinct names of elements and attributes in one first-level element, and refuses one that has too many: such
- * an element is made to fill the tables of whoever parses it. Nothing of it is kept from one element to the next.
+ * Limits the number of distinct element and attribute names in one first-level element. An element with very many names
+ * is an attack on the symbol tables of the recipients' parsers. No state is kept between elements.
  */
 final class DistinctNames {
     private static final int SMALL = 64;
 
-    /** So that nobody can make names beforehand that count as one. */
+    /** The random seed prevents a peer from precomputing names whose hashes collide. */
     private static final int SEED = new SecureRandom().nextInt();
 
     private int[] hashes = new int[SMALL];
     private int size;
 
-    /** Takes the name between two positions; throws when it is one too many. */
+    /** Adds the name between two positions, and throws if that exceeds the limit. */
     void add(byte[] in, int from, int to, int limit) {
         int hash = SEED;
         for (int i = from; i < to; i++) {

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An element with all that is in it. Immutable; prefixes are gone, names are expanded.
+ * An immutable XML element with its descendants. Prefixes have been resolved to namespaces.
  *
- * @param namespace the namespace, empty for none
+ * @param namespace the namespace, or empty if there is none
  * @param name the local name
- * @param attributes in document order, no two of one name
- * @param content elements and texts in document order; no two texts are neighbors and none is empty
+ * @param attributes the attributes in document order, with distinct names
+ * @param content the child elements and text nodes in document order; text nodes are never adjacent or empty
  */
 public record Element(String namespace, String name, List<Attribute> attributes, List<ElementContent> content)
         implements ElementContent {
@@ -26,20 +26,20 @@ public record Element(String namespace, String name, List<Attribute> attributes,
     }
 
     /**
-     * The one element that this text is.
+     * Parses a single element.
      *
-     * @throws IllegalArgumentException when it is not one well-formed element of XMPP's XML
+     * @throws IllegalArgumentException if the text is not exactly one well-formed element in the XML subset of XMPP
      */
     public static Element parse(String text) {
         return ElementReader.parse(text);
     }
 
-    /** Whether this is the element of that name. */
+    /** Whether this element has the given name and namespace. */
     public boolean is(String name, String namespace) {
         return this.name.equals(name) && this.namespace.equals(namespace);
     }
 
-    /** The value of the attribute of this name without a prefix, or null. */
+    /** Returns the value of the unprefixed attribute with this name, or null. */
     public @Nullable String attribute(String name) {
         return attribute(name, "");
     }
@@ -53,7 +53,7 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return null;
     }
 
-    /** The elements directly in this one, in document order. */
+    /** Returns the child elements in document order. */
     public List<Element> children() {
         if (content.isEmpty()) {
             return List.of();
@@ -67,7 +67,7 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return children;
     }
 
-    /** The first element directly in this one, or null. */
+    /** Returns the first child element, or null. */
     public @Nullable Element firstChild() {
         for (ElementContent node : content) {
             if (node instanceof Element child) {
@@ -77,7 +77,7 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return null;
     }
 
-    /** The first element of this name directly in this one, or null. */
+    /** Returns the first child element with this name and namespace, or null. */
     public @Nullable Element child(String name, String namespace) {
         for (ElementContent node : content) {
             if (node instanceof Element child && child.is(name, namespace)) {
@@ -87,7 +87,7 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return null;
     }
 
-    /** The text directly in this element, joined; empty when there is none. */
+    /** Returns the concatenated text children, or an empty string if there are none. */
     public String text() {
         StringBuilder text = new StringBuilder();
         for (ElementContent node : content) {
@@ -98,7 +98,7 @@ public record Element(String namespace, String name, List<Attribute> attributes,
         return text.toString();
     }
 
-    /** This element as XML that stands on its own. */
+    /** Serializes this element with all necessary namespace declarations. */
     @Override
     public String toString() {
         return XmlWriter.text(this, "");
@@ -134,12 +134,12 @@ public record Element(String namespace, String name, List<Attribute> attributes,
             return this;
         }
 
-        /** Adds an empty element of the namespace of this one. */
+        /** Adds an empty child in this element's namespace. */
         public Builder child(String name) {
             return child(Element.of(name, namespace).build());
         }
 
-        /** Adds an element of the namespace of this one that has only text. */
+        /** Adds a child in this element's namespace that contains only text. */
         public Builder child(String name, String text) {
             return child(Element.of(name, namespace).text(text).build());
         }

@@ -1,4 +1,4 @@
 package org.trestle.xmpp.xml;
 
-/** What an element can have in it. */
+/** A child node of an element. */
 public sealed interface ElementContent permits Element, Text {}

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes to trees. For bytes that {@link Tokenizer} has passed: it trusts that they are well-formed and keeps no limits.
- * Bytes that are not give an {@link IllegalArgumentException}, or a tree that nobody meant.
+ * Builds element trees from bytes that {@link Tokenizer} has validated. It assumes that they are well-formed and
+ * enforces no limits. Malformed input causes an {@link IllegalArgumentException} or an arbitrary tree.
  */
 public final class ElementReader {
     private final byte[] in;
@@ -17,7 +17,7 @@ public final class ElementReader {
         this.in = in;
     }
 
-    /** The elements of this content; text beside them is left out. */
+    /** Parses the top-level elements of this content, and ignores the text between them. */
     public static List<Element> elements(byte[] content, String defaultNamespace) {
         try {
             ElementReader reader = new ElementReader(content);
@@ -35,7 +35,7 @@ public final class ElementReader {
         }
     }
 
-    /** The first element of this content without what is in it, or null when there is none. */
+    /** Returns the first element of this content, possibly without its children, or null if there is none. */
     public static @Nullable Element firstTag(byte[] content, String defaultNamespace) {
         int at = 0;
         while (at < content.length && content[at] != '<') {
@@ -45,7 +45,7 @@ public final class ElementReader {
             return null;
         }
         if (content[at + 1] == '!') {
-            // A CDATA section may hold what looks like a tag.
+            // A CDATA section may contain text that looks like a tag.
             List<Element> all = elements(content, defaultNamespace);
             return all.isEmpty() ? null : all.get(0);
         }
@@ -75,7 +75,7 @@ public final class ElementReader {
                 "not one well-formed element" + (token instanceof Token.Violation v ? ": " + v.text() : ""));
     }
 
-    /** Reads up to the end tag of the element around, or to the end. */
+    /** Reads up to the end tag of the enclosing element, or to the end of the input. */
     private void content(List<ElementContent> into, NamespaceScope scope) {
         StringBuilder text = new StringBuilder();
         while (at < in.length) {
@@ -113,7 +113,7 @@ public final class ElementReader {
         if (!tag.empty) {
             content(nodes, scope);
             while (in[at++] != '>') {
-                // the end tag, whose name is known
+                // Skip the end tag, whose name has already been validated.
             }
         }
         return new Element(scope.ofElement(tag.name), local(tag.name), tag.attributes(scope), nodes);
@@ -127,7 +127,7 @@ public final class ElementReader {
         return i;
     }
 
-    /** Reads a start tag; {@code at} is at its {@code <} before and behind its {@code >} after. */
+    /** Reads a start tag, advancing {@code at} from its {@code <} to just after its {@code >}. */
     private RawNames tag() {
         at++;
         RawNames tag = new RawNames(name());
@@ -179,7 +179,7 @@ public final class ElementReader {
         return name.substring(name.indexOf(':') + 1);
     }
 
-    /** A start tag before its prefixes are resolved: {@code raw} is name, value, name, value. */
+    /** A start tag with unresolved prefixes. {@code raw} alternates between attribute names and values. */
     private static final class RawNames {
         final String name;
         final List<String> raw = new ArrayList<>(4);

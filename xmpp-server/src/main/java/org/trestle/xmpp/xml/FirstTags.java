@@ -5,7 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** Where the start tags of the elements directly inside a first-level element are, for declaring prefixes again in them. */
+/**
+ * Records the start tags of the children of a first-level element, so that inherited prefixes can be redeclared in
+ * them.
+ */
 final class FirstTags {
     private static final int KEPT = 64;
 
@@ -19,7 +22,7 @@ final class FirstTags {
         }
     }
 
-    /** Notes a tag, relative to the start of the first-level element. */
+    /** Records a tag's position relative to the start of the first-level element. */
     void add(int from, int to) {
         if (2 * size == positions.length) {
             positions = Arrays.copyOf(positions, 2 * positions.length);
@@ -30,8 +33,8 @@ final class FirstTags {
     }
 
     /**
-     * The content with the declarations put into each of these tags that does not declare the same prefix itself. Many tags
-     * and one long namespace would make much of little, so this has its limit.
+     * Returns the content with the declarations inserted into each recorded tag that does not declare the same prefix.
+     * The size is limited, because many tags and a long namespace would amplify a small input.
      */
     byte[] declareAgain(
             byte[] in,
@@ -59,11 +62,11 @@ final class FirstTags {
         return out.toByteArray();
     }
 
-    /** Twice, because an element that was within its limit as it came may grow a little. */
+    /** The limit is doubled, because an element that arrived within the limit may grow somewhat. */
     private static void requireRoom(int size, int maxBytes) {
         if (size > 2L * maxBytes) {
             throw Broken.limit("more than " + 2L * maxBytes
-                    + " bytes in one first-level element with the prefixes of its surroundings declared in it");
+                    + " bytes in one first-level element after its inherited prefixes are redeclared");
         }
     }
 

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The names that nearly every stanza has, so that reading one makes no new strings for them. Never grows. */
+/** A fixed table of common names, which avoids allocating strings for them. */
 final class Names {
     private static final int SLOTS = 256;
 
@@ -60,7 +60,7 @@ final class Names {
         @Nullable Known[] table = new @Nullable Known[SLOTS];
         for (String name : names) {
             byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
-            // Two names in one slot: the first stays, and the other is only read more slowly.
+            // On a collision the first name stays, and the other one is merely slower to read.
             int slot = slot(bytes, 0, bytes.length);
             if (table[slot] == null) {
                 table[slot] = new Known(bytes, name);
@@ -74,7 +74,7 @@ final class Names {
         return length == 0 ? 0 : (in[from] * 31 + in[to - 1] * 7 + in[from + length / 2] * 3 + length) & (SLOTS - 1);
     }
 
-    /** The text of these bytes, which have no references in them. */
+    /** Decodes bytes that contain no references. */
     static String of(byte[] in, int from, int to) {
         Known known = KNOWN[slot(in, from, to)];
         if (known != null && Arrays.equals(in, from, to, known.bytes, 0, known.bytes.length)) {
@@ -83,7 +83,7 @@ final class Names {
         return new String(in, from, to - from, StandardCharsets.UTF_8);
     }
 
-    /** The text of an attribute value. */
+    /** Decodes an attribute value. */
     static String text(byte[] in, int from, int to) {
         Known known = KNOWN[slot(in, from, to)];
         if (known != null && Arrays.equals(in, from, to, known.bytes, 0, known.bytes.length)) {

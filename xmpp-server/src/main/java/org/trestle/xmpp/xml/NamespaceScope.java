@@ -14,7 +14,7 @@ record NamespaceScope(
         return new NamespaceScope("", defaultNamespace, new NamespaceScope("xml", Namespaces.XML, null));
     }
 
-    /** What a prefix is bound to, or null when to nothing. */
+    /** Returns the namespace that a prefix is bound to, or null if it is unbound. */
     @Nullable
     String of(String prefix) {
         for (NamespaceScope scope = this; scope != null; scope = scope.outer) {
@@ -25,13 +25,13 @@ record NamespaceScope(
         return null;
     }
 
-    /** The namespace of an element of this name. */
+    /** Returns the namespace of an element with this qualified name. */
     String ofElement(String name) {
         int colon = name.indexOf(':');
         return bound(colon < 0 ? "" : name.substring(0, colon));
     }
 
-    /** The namespace of an attribute of this name: none when it has no prefix. */
+    /** Returns the namespace of an attribute with this qualified name, which is empty if it has no prefix. */
     String ofAttribute(String name) {
         int colon = name.indexOf(':');
         return colon < 0 ? "" : bound(name.substring(0, colon));

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.xml;
 
-/** The namespaces of RFC 6120 and its neighbours. */
+/** The namespaces of RFC 6120 and related specifications. */
 public final class Namespaces {
     public static final String STREAM = "http://etherx.jabber.org/streams";
     public static final String CLIENT = "jabber:client";
@@ -14,10 +14,10 @@ public final class Namespaces {
     public static final String STREAM_ERRORS = "urn:ietf:params:xml:ns:xmpp-streams";
     public static final String STANZA_ERRORS = "urn:ietf:params:xml:ns:xmpp-stanzas";
 
-    /** What the prefix {@code xml} is bound to, always. */
+    /** The fixed namespace of the prefix {@code xml}. */
     public static final String XML = "http://www.w3.org/XML/1998/namespace";
 
-    /** What the prefix {@code xmlns} is bound to, always. */
+    /** The fixed namespace of the prefix {@code xmlns}. */
     public static final String XMLNS = "http://www.w3.org/2000/xmlns/";
 
     private Namespaces() {}

@@ -2,7 +2,7 @@ package org.trestle.xmpp.xml;
 
 import java.util.Arrays;
 
-/** The names of the elements that are open, as positions relative to the start of the first-level element. */
+/** The stack of open elements' names, stored as positions relative to the start of the first-level element. */
 final class OpenNames {
     private int[] positions = new int[16];
     private int size;
@@ -24,7 +24,7 @@ final class OpenNames {
         size++;
     }
 
-    /** Closes the innermost element when that is its name. */
+    /** Pops the innermost element if it has this name. */
     boolean popIf(byte[] in, int base, int from, int to) {
         int top = 2 * (size - 1);
         if (!Arrays.equals(in, from, to, in, base + positions[top], base + positions[top + 1])) {

@@ -8,11 +8,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which prefixes are declared (Namespaces in XML 1.0). Declarations of the stream header are kept as text; those inside a
- * first-level element as positions relative to its start, so that most stanzas make no objects here.
+ * Tracks the namespace declarations in scope (Namespaces in XML 1.0). Those of the stream header are stored as strings.
+ * Those inside a first-level element are stored as positions relative to its start, so that most stanzas cause no
+ * allocation.
  */
 final class Prefixes {
-    /** A declaration that is outside of the content of a first-level element. */
+    /** A declaration that the content of a first-level element inherits. */
     record Declaration(byte[] prefix, String namespace) {}
 
     private static final byte[] XML = {'x', 'm', 'l'};
@@ -23,11 +24,11 @@ final class Prefixes {
     private final List<Declaration> header = new ArrayList<>(2);
     private String headerDefault = "";
 
-    /** Per declaration: prefix from, prefix to, value from, value to, level. */
+    /** Five values per declaration: prefix start, prefix end, value start, value end and nesting level. */
     private int[] inner = new int[4 * FIELDS];
 
     private int size;
-    /** How many of the inner ones the start tag of the first-level element has made. */
+    /** The number of entries in {@code inner} that come from the start tag of the first-level element. */
     private int outside;
 
     private @Nullable List<Declaration> needed;
@@ -40,7 +41,9 @@ final class Prefixes {
         this.limits = limits;
     }
 
-    /** Takes the declarations of a tag at {@code level}; 0 is the first-level element, negative the header. */
+    /**
+     * Records the declarations of a tag. Level 0 is the first-level element, and a negative level is the stream header.
+     */
     void declare(RawTag tag, byte[] in, int base, int level) {
         for (int i = 0; i < tag.attributes; i++) {
             if (tag.isDeclaration(i)) {
@@ -81,7 +84,10 @@ final class Prefixes {
         size++;
     }
 
-    /** Namespaces in XML 1.0, 3: what must not be declared. A long name is written down wherever its prefix is used. */
+    /**
+     * Rejects the declarations that Namespaces in XML 1.0, 3 forbids. The length is limited because a namespace may be
+     * copied wherever its prefix is used.
+     */
     private void requireLegal(RawTag tag, byte[] in, int i) {
         int colon = tag.colons[i];
         boolean xml = colon >= 0 && equal(in, colon + 1, tag.nameEnds[i], XML);
@@ -91,33 +97,33 @@ final class Prefixes {
         if (length > limits.maxNameBytes()) {
             throw Broken.limit("a namespace of more than " + limits.maxNameBytes() + " bytes");
         }
-        // Reading the value is for the rare ones that could be reserved only.
+        // The value is decoded only in the rare case that it could be a reserved namespace.
         String value = length >= Namespaces.XMLNS.length() && in[tag.values[i]] == 'h' ? tag.value(i) : "";
         if (xmlns || none || xml != value.equals(Namespaces.XML) || value.equals(Namespaces.XMLNS)) {
             throw bad("a namespace declaration that is not allowed");
         }
     }
 
-    /** Forgets the declarations that were made at this level or deeper. */
+    /** Removes the declarations that were made at this level or deeper. */
     void leave(int level) {
         while (size > 0 && inner[size * FIELDS - 1] >= level) {
             size--;
         }
     }
 
-    /** Forgets all but the header's. */
+    /** Removes all declarations except those of the stream header. */
     void leaveChild() {
         size = 0;
         outside = 0;
         needed = null;
     }
 
-    /** Declarations that names in the content need and that are outside of it; empty mostly. */
+    /** Returns the inherited declarations that the content uses. The list is usually empty. */
     List<Declaration> needed() {
         return needed == null ? List.of() : needed;
     }
 
-    /** Checks that all prefixes of a tag are declared, and that no two attributes are one once they are expanded. */
+    /** Checks that all prefixes of a tag are declared, and that its attributes have distinct expanded names. */
     void check(RawTag tag, byte[] in, int base, boolean inContent) {
         if (tag.colon >= 0) {
             check(in, base, tag.nameFrom, tag.colon, inContent);
@@ -147,14 +153,14 @@ final class Prefixes {
         }
     }
 
-    /** Two prefixes may be bound to one namespace; the names behind them must differ then. */
+    /** Two prefixes may be bound to the same namespace, in which case the local names must differ. */
     private void requireDifferent(RawTag tag, byte[] in, int base) {
         Set<Attribute> names = new HashSet<>();
         for (int i = 0; i < tag.attributes; i++) {
             if (tag.colons[i] >= 0 && !tag.isDeclaration(i)) {
                 String namespace = namespace(in, base, tag.names[i], tag.colons[i]);
                 if (!names.add(new Attribute(namespace, tag.local(i), ""))) {
-                    throw Broken.notWellFormed("two attributes of one name");
+                    throw Broken.notWellFormed("duplicate attribute");
                 }
             }
         }
@@ -171,7 +177,7 @@ final class Prefixes {
         needed = known;
     }
 
-    /** The namespace that a prefix that has been checked is bound to; no prefix asks for the default namespace. */
+    /** Returns the namespace of a validated prefix. An empty prefix selects the default namespace. */
     String namespace(byte[] in, int base, int from, int to) {
         if (equal(in, from, to, XML)) {
             return Namespaces.XML;
@@ -188,7 +194,10 @@ final class Prefixes {
         return Names.text(in, base + inner[at + 2], base + inner[at + 3]);
     }
 
-    /** Innermost first: the header's are counted from 0, the inner ones go on from there. Negative when there is none. */
+    /**
+     * Returns the index of the innermost declaration of a prefix, or a negative number. The header's declarations have
+     * the lowest indexes.
+     */
     private int find(byte[] in, int base, int from, int to) {
         for (int i = size - 1; i >= 0; i--) {
             int at = i * FIELDS;

@@ -3,8 +3,8 @@ package org.trestle.xmpp.xml;
 import java.util.Arrays;
 
 /**
- * One whole tag as positions in the buffer: checks its syntax and makes no objects. Used again for every tag of a stream;
- * positions hold until the buffer moves.
+ * Validates one complete tag and stores its parts as buffer positions, without allocating. One instance is reused for
+ * all tags of a stream, and the positions are valid until the buffer moves.
  */
 final class RawTag {
     private static final byte[] NOTHING = new byte[0];
@@ -19,7 +19,7 @@ final class RawTag {
     boolean empty;
     int nameFrom;
     int nameTo;
-    /** The colon in the name, or negative. */
+    /** The position of the colon in the name, or a negative number. */
     int colon;
 
     int attributes;
@@ -39,12 +39,14 @@ final class RawTag {
         this.limits = limits;
     }
 
-    /** Lets go of the buffer, which may be large, until the next tag. */
+    /** Drops the reference to the buffer, which may be large. */
     void forget() {
         in = NOTHING;
     }
 
-    /** Reads the tag between {@code from}, its {@code <}, and {@code to}, behind its {@code >}. */
+    /**
+     * Reads the tag that starts with the {@code <} at {@code from} and ends with the {@code >} just before {@code to}.
+     */
     void read(byte[] in, int from, int to) {
         this.in = in;
         this.stop = to - 1;
@@ -66,7 +68,7 @@ final class RawTag {
                 break;
             }
             if (!blank || end) {
-                throw Broken.notWellFormed("a tag with something behind its name that is no attribute");
+                throw Broken.notWellFormed("unexpected characters after the name of a tag");
             }
             attribute();
         }
@@ -118,18 +120,20 @@ final class RawTag {
                 break;
             }
         }
-        throw Broken.notWellFormed("an attribute value that does not end");
+        throw Broken.notWellFormed("an unterminated attribute value");
     }
 
     private void requireNew(int i) {
         for (int j = 0; j < i; j++) {
             if (Arrays.equals(in, names[i], nameEnds[i], in, names[j], nameEnds[j])) {
-                throw Broken.notWellFormed("two attributes of one name");
+                throw Broken.notWellFormed("duplicate attribute");
             }
         }
     }
 
-    /** Reads a name with at most one colon (Namespaces in XML 1.0, 4); notes the colon and gives the end. */
+    /**
+     * Reads a name with at most one colon (Namespaces in XML 1.0, 4), records the colon, and returns the end position.
+     */
     private int name() {
         int from = at;
         lastColon = -1;
@@ -157,7 +161,7 @@ final class RawTag {
         return at;
     }
 
-    /** The number of bytes that go on the name here, or 0. */
+    /** Returns the length in bytes of the current character if it is valid in a name, and 0 otherwise. */
     private int nameChar(byte b, boolean start) {
         if (b >= 0) {
             return (start ? Chars.isAsciiNameStart(b) : Chars.isAsciiName(b)) ? 1 : 0;
@@ -200,12 +204,12 @@ final class RawTag {
         return Names.text(in, values[i], valueEnds[i]);
     }
 
-    /** The local name of attribute {@code i}. */
+    /** Returns the local name of attribute {@code i}. */
     String local(int i) {
         return Names.of(in, colons[i] < 0 ? names[i] : colons[i] + 1, nameEnds[i]);
     }
 
-    /** The local name of the element. */
+    /** Returns the local name of the element. */
     String local() {
         return Names.of(in, colon < 0 ? nameFrom : colon + 1, nameTo);
     }

@@ -2,26 +2,29 @@ package org.trestle.xmpp.xml;
 
 import java.nio.charset.StandardCharsets;
 
-/** The five entities and character references (XML 1.0 4.1, 4.6), and the line ends and blanks of XML 1.0 2.11 and 3.3.3. */
+/**
+ * Resolves the five predefined entities and character references (XML 1.0 4.1, 4.6), and normalizes line endings and
+ * whitespace (2.11, 3.3.3).
+ */
 final class References {
-    /** The longest name between ampersand and semicolon; leading zeros are the only use for so many. */
+    /** The maximum length between ampersand and semicolon. Only leading zeros can make a valid reference this long. */
     static final int MAX_LENGTH = 16;
 
     private References() {}
 
-    /** Appends text between tags with references resolved and line ends as line feeds. */
+    /** Appends text with its references resolved and its line endings normalized. */
     static void appendText(StringBuilder out, byte[] in, int from, int to) {
         String raw = new String(in, from, to - from, StandardCharsets.UTF_8);
         append(out, raw, false);
     }
 
-    /** Appends the inside of a CDATA section. */
+    /** Appends the content of a CDATA section. */
     static void appendVerbatim(StringBuilder out, byte[] in, int from, int to) {
         String raw = new String(in, from, to - from, StandardCharsets.UTF_8);
         out.append(raw.indexOf('\r') < 0 ? raw : raw.replace("\r\n", "\n").replace('\r', '\n'));
     }
 
-    /** The value between the quotes with references resolved and blanks as spaces. */
+    /** Returns an attribute value with its references resolved and its whitespace normalized. */
     static String attributeValue(byte[] in, int from, int to) {
         boolean plain = true;
         boolean ascii = true;
@@ -59,7 +62,7 @@ final class References {
         }
     }
 
-    /** The code point that the name between ampersand and semicolon says. */
+    /** Returns the code point for the name between ampersand and semicolon. */
     private static int codePoint(String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         int codePoint = codePoint(bytes, 0, bytes.length);
@@ -70,16 +73,16 @@ final class References {
     }
 
     /**
-     * Behind the reference at {@code at}, or negative when more bytes are needed to say.
+     * Returns the position after the reference at {@code at}, or a negative number if more bytes are needed.
      *
-     * @throws Broken when it is not one of the five entities and no reference to a character of XML
+     * @throws Broken if it is neither a predefined entity nor a reference to a valid XML character
      */
     static int end(byte[] in, int at, int stop) {
         int semicolon = at + 1;
         while (semicolon < stop && in[semicolon] != ';') {
             byte b = in[semicolon];
             if (!Chars.isAsciiName(b) && b != '#') {
-                throw Broken.notWellFormed("an ampersand that begins no reference");
+                throw Broken.notWellFormed("an ampersand that does not begin a reference");
             }
             if (semicolon - at == MAX_LENGTH) {
                 throw refused(in, at + 1);
@@ -97,8 +100,8 @@ final class References {
 
     private static Broken refused(byte[] in, int from) {
         return Chars.isAsciiNameStart(in[from])
-                ? new Broken(Token.Rule.RESTRICTED_XML, "an entity that is not one of the five of XML")
-                : Broken.notWellFormed("a reference to no character of XML");
+                ? new Broken(Token.Rule.RESTRICTED_XML, "only the five predefined XML entities are allowed")
+                : Broken.notWellFormed("a reference to an invalid XML character");
     }
 
     private static int codePoint(byte[] in, int from, int to) {
@@ -124,7 +127,7 @@ final class References {
         return true;
     }
 
-    /** Of {@code #10} or {@code #xA}; negative when it is neither or no character of XML. */
+    /** Parses {@code #10} or {@code #xA}. Returns a negative number if the syntax or the character is invalid. */
     private static int number(byte[] in, int from, int to) {
         boolean hex = to - from > 1 && in[from + 1] == 'x';
         int start = from + (hex ? 2 : 1);
@@ -133,7 +136,7 @@ final class References {
         }
         int value = 0;
         for (int i = start; i < to; i++) {
-            // Bytes beyond ASCII are negative, so that digits of other scripts are none here.
+            // Non-ASCII bytes are negative, which excludes the digits of other scripts.
             int digit = in[i] < 0 ? -1 : Character.digit(in[i], hex ? 16 : 10);
             if (digit < 0 || value > Character.MAX_CODE_POINT) {
                 return -1;
@@ -143,7 +146,7 @@ final class References {
         return value <= Character.MAX_CODE_POINT && isXmlChar(value) ? value : -1;
     }
 
-    /** XML 1.0 2.2. */
+    /** Whether the code point is a valid XML character (XML 1.0 2.2). */
     static boolean isXmlChar(int c) {
         return c >= 0x20 ? (c < 0xD800 || (c > 0xDFFF && c != 0xFFFE && c != 0xFFFF)) : c == 9 || c == 10 || c == 13;
     }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The start tag of a stream or of a first-level element.
  *
- * @param namespace the namespace of the element, empty for none
- * @param defaultNamespace the namespace of names without a prefix directly inside
+ * @param namespace the namespace of the element, or empty if there is none
+ * @param defaultNamespace the default namespace that its children inherit
  */
 public record StartTag(String namespace, String name, List<Attribute> attributes, String defaultNamespace) {
 
@@ -15,12 +15,12 @@ public record StartTag(String namespace, String name, List<Attribute> attributes
         return this.name.equals(name) && this.namespace.equals(namespace);
     }
 
-    /** The value of the attribute of this name without a prefix, or null. */
+    /** Returns the value of the unprefixed attribute with this name, or null. */
     public @Nullable String attribute(String name) {
         return attribute(name, "");
     }
 
-    /** The language that this tag declares, or null. */
+    /** Returns the value of {@code xml:lang}, or null. */
     public @Nullable String lang() {
         return attribute("lang", Namespaces.XML);
     }

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.xml;
 
 /**
- * Text between tags.
+ * A text node.
  *
- * @param value with references resolved
+ * @param value the text with its references resolved
  */
 public record Text(String value) implements ElementContent {}

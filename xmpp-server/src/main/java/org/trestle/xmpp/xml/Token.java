@@ -1,21 +1,20 @@
 package org.trestle.xmpp.xml;
 
-/** What {@link Tokenizer} cuts a stream of bytes into. White space between first-level elements gives no token. */
+/** A token that {@link Tokenizer} produces. Whitespace between first-level elements produces no token. */
 public sealed interface Token {
 
     /** The start tag of the stream (RFC 6120 4.7). */
     record Header(StartTag tag) implements Token {}
 
     /**
-     * A whole first-level element, verified to be well-formed.
+     * A complete, well-formed first-level element.
      *
-     * @param content the bytes between its tags as they came, except that prefixes and a default namespace that were
-     *     declared outside of it are declared again in it; stands on its own inside an element whose default namespace is
-     *     {@code defaultNamespace} of the header. Never changed by anybody.
+     * @param content the original bytes between its tags, with inherited prefixes redeclared. They are valid inside any
+     *     element whose default namespace is the tag's {@code defaultNamespace}. The array must not be modified.
      */
     record Child(StartTag tag, byte[] content) implements Token {
 
-        /** The element as a tree. */
+        /** Parses the element into a tree. */
         public Element element() {
             return ElementReader.element(tag, content);
         }
@@ -25,13 +24,13 @@ public sealed interface Token {
     record Close() implements Token {}
 
     /**
-     * The peer broke a rule; the tokenizer gives nothing after this.
+     * The peer has violated a rule. No further tokens follow.
      *
-     * @param text words for the peer and for the operator; holds nothing of what the peer sent but names
+     * @param text a description for the peer and the operator, which includes no input other than names
      */
     record Violation(Rule rule, String text) implements Token {}
 
-    /** The rules, named as the stream errors of RFC 6120 4.9.3 that answer their violation. */
+    /** The rules, named after the stream errors that report their violation (RFC 6120 4.9.3). */
     enum Rule {
         BAD_FORMAT,
         BAD_NAMESPACE_PREFIX,

@@ -7,17 +7,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of one stream into tokens: the header, each first-level element as a whole, the end. Takes bytes in pieces
- * of any size, and gives the same tokens however they are cut. Checks that all of it is well-formed, in UTF-8, within
- * {@link XmlLimits}, and without what RFC 6120 11.1 forbids: comments, processing instructions, document types, and entities
- * but the five of XML. Not thread-safe.
+ * Splits the bytes of one stream into tokens: the header, each complete first-level element, and the closing tag. The
+ * tokens do not depend on how the input is chunked. The input must be well-formed UTF-8 XML within the
+ * {@link XmlLimits}, and must not contain what RFC 6120 11.1 forbids: comments, processing instructions, document
+ * types, and entities other than the five predefined ones. Not thread-safe.
  *
- * <p>Holds at most one first-level element within its limit plus what was appended and not asked for yet, so the caller asks
- * with {@link #next()} until it gives null, or stops appending.
+ * <p>The buffer holds at most one incomplete element within the size limit, plus the input that has not been scanned
+ * yet. The caller must therefore call {@link #next()} until it returns null, or stop appending.
  */
 public final class Tokenizer {
     private static final byte[] NOTHING = new byte[0];
-    /** What a stream at rest may keep; a larger buffer is let go as soon as it is empty. */
+    /** The largest buffer that an idle stream keeps. A larger one is released as soon as it is empty. */
     private static final int KEPT_BYTES = 4096;
 
     private static final int MAX_DECLARATION_BYTES = 256;
@@ -29,15 +29,15 @@ public final class Tokenizer {
                     + "[ \\t\\r\\n]*\\?>");
 
     private enum Place {
-        /** Before the header and whatever else there may be. */
+        /** No input has been consumed yet. */
         START,
-        /** Before the header of another stream: white space in front of it still belongs to the one before. */
+        /** The stream has been restarted. Leading whitespace still belongs to the previous stream. */
         RESTART,
-        /** Before the header, behind white space or the XML declaration. */
+        /** Whitespace or the XML declaration has been consumed, but not the header. */
         PROLOG,
         /** Between first-level elements. */
         STREAM,
-        /** Behind the end of the stream, or behind a violation. */
+        /** The stream has ended, or a violation has occurred. */
         OVER
     }
 
@@ -46,7 +46,7 @@ public final class Tokenizer {
     private ChildScanner scanner;
 
     private byte[] buffer = NOTHING;
-    /** Where the header, tag or first-level element begins that is being read. */
+    /** The start of the header, tag or first-level element that is being read. */
     private int start;
 
     private int end;
@@ -57,7 +57,7 @@ public final class Tokenizer {
         this.scanner = new ChildScanner(limits);
     }
 
-    /** Adds bytes that came; {@code in} is read to its end. Bytes behind the end of the stream are dropped. */
+    /** Consumes all readable bytes of {@code in}. Bytes after the end of the stream are discarded. */
     public void append(ByteBuf in) {
         int length = in.readableBytes();
         if (place == Place.OVER) {
@@ -75,7 +75,7 @@ public final class Tokenizer {
         end += in.length;
     }
 
-    /** Bytes that have come and are in no token yet; white space between two tokens does not count. */
+    /** Returns the number of buffered bytes that are not part of a token yet, excluding leading whitespace. */
     public int buffered() {
         int from = start;
         while (from < end && Chars.isBlank(buffer[from])) {
@@ -84,7 +84,10 @@ public final class Tokenizer {
         return end - from;
     }
 
-    /** Awaits a new header, as after SASL (RFC 6120 4.3.3); bytes that have come already belong to the new stream. */
+    /**
+     * Expects a new header, for example after SASL (RFC 6120 4.3.3). Bytes that are already buffered belong to the new
+     * stream.
+     */
     public void restart(XmlLimits limits) {
         this.limits = limits;
         scanner = new ChildScanner(limits);
@@ -92,13 +95,13 @@ public final class Tokenizer {
         emptyStream = false;
     }
 
-    /** Other limits, from the next first-level element on. To be called between two tokens. */
+    /** Changes the limits, starting with the next first-level element. Must be called between two tokens. */
     public void withLimits(XmlLimits limits) {
         this.limits = limits;
         scanner.withLimits(limits);
     }
 
-    /** The next token, or null when more bytes are needed, or the stream is over. */
+    /** Returns the next token, or null if more bytes are needed or the stream has ended. */
     public @Nullable Token next() {
         if (place == Place.OVER) {
             return null;
@@ -144,7 +147,7 @@ public final class Tokenizer {
         return place == Place.STREAM ? child() : header();
     }
 
-    /** The limit says something once a byte has come that is beyond it, whatever else that byte would have done. */
+    /** Reports the size limit as soon as a byte beyond it has arrived, whatever that byte is. */
     private void requireRoom() {
         if (end - start > limits.maxBytes()) {
             throw Broken.limit("more than " + limits.maxBytes() + " bytes in one "
@@ -152,7 +155,7 @@ public final class Tokenizer {
         }
     }
 
-    /** Skips white space up to a {@code <} and one byte more; false when that has not come yet. */
+    /** Skips whitespace up to a {@code <}. Returns false until that character and the next one have arrived. */
     private boolean beginTag() {
         while (start < end && Chars.isBlank(buffer[start])) {
             start++;
@@ -181,7 +184,7 @@ public final class Tokenizer {
 
     private Broken notATag(byte first) {
         if (place != Place.STREAM) {
-            // A zero byte, or one of the two of a byte order mark, is how the other encodings of Unicode begin.
+            // The other Unicode encodings begin with a zero byte or a byte order mark.
             return first == 0 || first == (byte) 0xFE || first == (byte) 0xFF
                     ? new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the stream is not in UTF-8")
                     : Broken.notWellFormed("the stream does not begin with a tag");
@@ -191,7 +194,7 @@ public final class Tokenizer {
                 : new Broken(Token.Rule.BAD_FORMAT, "text between first-level elements");
     }
 
-    /** Reads the XML declaration (XML 1.0 2.8); false when it is not all there. */
+    /** Reads the XML declaration (XML 1.0 2.8). Returns false if it is incomplete. */
     private boolean declaration() {
         int stop = Math.min(end, start + MAX_DECLARATION_BYTES);
         int close = start + 2;
@@ -213,7 +216,7 @@ public final class Tokenizer {
         }
         String encoding = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
         if (encoding != null && !encoding.equalsIgnoreCase("UTF-8")) {
-            throw new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the stream says that it is not in UTF-8");
+            throw new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the stream declares an encoding other than UTF-8");
         }
         start = close + 1;
         place = Place.PROLOG;

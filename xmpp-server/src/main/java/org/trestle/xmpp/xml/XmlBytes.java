@@ -5,14 +5,15 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Gathers the small parts of an element in an array, and gives them to a buffer in one piece: each call of a buffer has checks that cost
- * more than a few bytes do. Each thread has one, for one element at a time, which ends with {@link #flush}.
+ * Collects the small parts of an element in an array and copies them to a buffer at once, because the checks in each
+ * buffer call cost more than copying a few bytes. Each thread has one instance, which handles one element at a time
+ * until {@link #flush}.
  */
 public final class XmlBytes {
     private static final int ROOM = 2048;
     private static final int ASCII = 128;
 
-    /** Characters that stand for themselves in an attribute, with one byte. */
+    /** The ASCII characters that need no escaping in an attribute value. */
     private static final boolean[] PLAIN = new boolean[ASCII];
 
     static {
@@ -33,14 +34,14 @@ public final class XmlBytes {
 
     private XmlBytes() {}
 
-    /** That of this thread, empty. */
+    /** Returns this thread's instance after clearing it. */
     public static XmlBytes begin() {
         XmlBytes own = OWN.get();
         own.length = 0;
         return own;
     }
 
-    /** Appends XML as it is. */
+    /** Appends serialized XML unchanged. */
     public void raw(ByteBuf out, byte[] xml) {
         if (xml.length > ROOM - length) {
             flush(out);
@@ -51,14 +52,14 @@ public final class XmlBytes {
         }
     }
 
-    /** Appends the value of an attribute with its quotes; makes no objects for plain ASCII. */
+    /** Appends a quoted attribute value. Plain ASCII causes no allocation. */
     public void quoted(ByteBuf out, String value) {
         if (!plain(value)) {
             raw(out, quoted(value));
         }
     }
 
-    /** The same as bytes of its own. */
+    /** Returns a quoted attribute value as a new array. */
     public static byte[] quoted(String value) {
         String text = value;
         for (int i = 0; i < value.length(); i++) {
@@ -73,7 +74,7 @@ public final class XmlBytes {
         return ("'" + text + "'").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** False when it is not, or does not fit: nothing is appended then. */
+    /** Appends nothing and returns false if the value is not plain ASCII or does not fit. */
     private boolean plain(String value) {
         int count = value.length();
         int from = length + 1;

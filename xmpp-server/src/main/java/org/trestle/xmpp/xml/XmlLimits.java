@@ -1,23 +1,23 @@
 package org.trestle.xmpp.xml;
 
 /**
- * What a peer may make us hold or do for one first-level element or header. Every violation is answered with the stream
- * error {@code policy-violation} (RFC 6120 4.9.3.14) and words that name the limit.
+ * The limits for one first-level element or stream header. Exceeding one causes the stream error
+ * {@code policy-violation} (RFC 6120 4.9.3.14) with a text that names the limit.
  *
- * @param maxBytes most bytes of one first-level element, of the header, or of white space between them
- * @param maxDepth most elements open at once, the first-level element counted
- * @param maxAttributes most attributes of one start tag, namespace declarations counted
- * @param maxNameBytes most bytes of one name with its prefix, and of one namespace
- * @param maxNamespaces most namespace declarations in scope at once
- * @param maxNames most distinct names of elements and attributes in one first-level element
+ * @param maxBytes the maximum size of a first-level element, of the header, or of the whitespace between them
+ * @param maxDepth the maximum nesting depth, including the first-level element
+ * @param maxAttributes the maximum number of attributes in one tag, including namespace declarations
+ * @param maxNameBytes the maximum size of a qualified name or a namespace
+ * @param maxNamespaces the maximum number of namespace declarations in scope
+ * @param maxNames the maximum number of distinct element and attribute names in one first-level element
  */
 public record XmlLimits(
         int maxBytes, int maxDepth, int maxAttributes, int maxNameBytes, int maxNamespaces, int maxNames) {
 
-    /** Before a peer has said who it is. */
+    /** The limits for unauthenticated peers. */
     public static final XmlLimits BEFORE_AUTHENTICATION = new XmlLimits(16 * 1024, 16, 64, 256, 64, 128);
 
-    /** For peers that we know. */
+    /** The limits for authenticated peers. */
     public static final XmlLimits AFTER_AUTHENTICATION = new XmlLimits(256 * 1024, 100, 64, 256, 128, 1024);
 
     public XmlLimits {
@@ -33,7 +33,7 @@ public record XmlLimits(
         }
     }
 
-    /** These limits with another size of one element. */
+    /** Returns a copy with a different maximum element size. */
     public XmlLimits withMaxBytes(int bytes) {
         return new XmlLimits(bytes, maxDepth, maxAttributes, maxNameBytes, maxNamespaces, maxNames);
     }

@@ -21,9 +21,9 @@ public final class XmlWriter {
     private XmlWriter() {}
 
     /**
-     * The element as XML.
+     * Serializes an element.
      *
-     * @param outer the default namespace at the place where it is put; empty for none, so that the XML stands on its own
+     * @param outer the default namespace of the enclosing element, or empty for a separate document
      */
     public static String text(Element element, String outer) {
         StringBuilder out = new StringBuilder(128);
@@ -31,7 +31,7 @@ public final class XmlWriter {
         return out.toString();
     }
 
-    /** The elements one after the other, as bytes of UTF-8. */
+    /** Serializes a sequence of elements as UTF-8. */
     public static byte[] bytes(Iterable<Element> elements, String outer) {
         StringBuilder out = new StringBuilder(256);
         for (Element element : elements) {
@@ -40,7 +40,10 @@ public final class XmlWriter {
         return out.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The namespace of XML is never declared: its names keep its prefix, and what is in scope stays so for their children. */
+    /**
+     * The XML namespace is never declared. Its elements use the prefix {@code xml}, and their children keep the outer
+     * default namespace.
+     */
     private static void write(StringBuilder out, Element element, String outer) {
         boolean ofXml = element.namespace().equals(Namespaces.XML);
         String local = XmlNames.legal(element.name());
@@ -67,7 +70,10 @@ public final class XmlWriter {
         out.append("</").append(name).append('>');
     }
 
-    /** Attributes of a namespace get a prefix made up here, {@code ns1} and so on; {@code xml} keeps its own. */
+    /**
+     * Namespaced attributes get the generated prefixes {@code ns1}, {@code ns2} and so on, except for the prefix
+     * {@code xml}.
+     */
     private static void writeAttributes(StringBuilder out, Element element) {
         Map<String, String> prefixes = new LinkedHashMap<>();
         for (Attribute each : legal(element.attributes())) {

@@ -1,7 +1,7 @@
 /**
- * XML as XMPP allows it (RFC 6120 11): decides what is well-formed and within limits, cuts a stream of bytes into stream
- * header, first-level elements and stream end, and reads and writes small trees. Imports nothing of ours; of netty only
- * buffers.
+ * The XML subset of XMPP (RFC 6120 11). This package checks well-formedness and limits, splits a byte stream into
+ * header, first-level elements and closing tag, and reads and writes small trees. It imports no other Trestle package,
+ * and only buffers from netty.
  */
 @NullMarked
 package org.trestle.xmpp.xml;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which pages may use a route from a browser. */
+/** Tests which origins may use a route from a browser. */
 final class CrossOriginTest {
     private static final String ALLOWED = "Access-Control-Allow-Origin";
 

@@ -30,7 +30,7 @@ import org.trestle.net.Transports;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
-/** Requests as bytes on a real port. */
+/** Sends raw requests to a real port. */
 @Timeout(60)
 final class HttpServerTest {
     private static final int CONTENT = 1000;
@@ -42,7 +42,7 @@ final class HttpServerTest {
     private HttpServer server = server(HttpLimits.DEFAULT);
     private @Nullable SharedPort port;
 
-    /** Answers what it was asked; {@code /late} when the test says so; {@code /socket} is an echo. */
+    /** Echoes the request. {@code /late} responds when the test allows it, and {@code /socket} is a WebSocket echo. */
     private final class Echo implements HttpRoute {
         @Override
         public boolean serves(String path) {
@@ -118,7 +118,7 @@ final class HttpServerTest {
         return port.address().getPort();
     }
 
-    /** All that is answered until the connection ends. */
+    /** Sends the requests and returns all output until the connection closes. */
     private String say(String... requests) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port())) {
             socket.setSoTimeout(20_000);
@@ -147,7 +147,7 @@ final class HttpServerTest {
         assertTrue(answers.contains("x-content-type-options: nosniff"), answers);
     }
 
-    /** What others have written may be in it, as XML too, and a page of theirs can make a browser ask for it. */
+    /** A response may contain untrusted text or XML, and a foreign page can make a browser request it. */
     @Test
     void whatIsNoPageOfOursRunsNothingInABrowser() throws Exception {
         String policy = "content-security-policy: default-src 'none'; frame-ancestors 'none'; sandbox\r\n";
@@ -223,7 +223,7 @@ final class HttpServerTest {
         server = server(new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMillis(200), Duration.ofMillis(200)));
         listen();
         assertEquals("408", status(say("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc")));
-        assertEquals("200", status(say(get("/")))); // rests, and is closed
+        assertEquals("200", status(say(get("/")))); // The connection is idle, and is closed.
         assertEquals(1, server.counters().total(HttpEvent.TIMED_OUT));
     }
 
@@ -282,7 +282,7 @@ final class HttpServerTest {
             second.getOutputStream().write(get("/").getBytes(ISO_8859_1));
             assertEquals('H', second.getInputStream().read());
             assertEquals("200", status(say(get("/", LAST))));
-            first.getInputStream().readAllBytes(); // ends, because it was closed
+            first.getInputStream().readAllBytes(); // The read returns because the connection was closed.
         }
     }
 }

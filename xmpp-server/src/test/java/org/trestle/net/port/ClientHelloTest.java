@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** RFC 8446 4.1.2, RFC 6066 3, RFC 7301 3.1. */
 final class ClientHelloTest {
 
-    /** The first record of the Java platform's own client. */
+    /** Returns the first TLS record of the JDK's client. */
     private static byte[] hello(String name, String... protocols) throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, null, null);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import rocks.xmpp.precis.PrecisProfile;
 import rocks.xmpp.precis.PrecisProfiles;
 
-/** The short way for ASCII must come to the same result as the long one. */
+/** Checks that the ASCII fast path gives the same results as PRECIS. */
 final class JidAgainstPrecisTest {
 
     @Test

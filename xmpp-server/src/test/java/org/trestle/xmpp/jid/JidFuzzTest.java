@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
 
-/** Any text as a Jid: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. */
+/** Fuzzes the JID parser. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
 final class JidFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

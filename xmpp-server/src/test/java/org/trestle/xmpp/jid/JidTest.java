@@ -85,7 +85,7 @@ final class JidTest {
         assertNull(Jid.parse(text));
         String why =
                 assertThrows(IllegalArgumentException.class, () -> Jid.of(text)).getMessage();
-        assertTrue(why.startsWith("not a Jid: "), why);
+        assertTrue(why.startsWith("not a JID: "), why);
     }
 
     @Test

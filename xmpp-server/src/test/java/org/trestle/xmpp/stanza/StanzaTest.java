@@ -49,7 +49,8 @@ final class StanzaTest {
                 "<message id='%s'/>",
             })
     void aMessageForManyIsWrittenLikeAnyOther(String pattern) {
-        for (int length : new int[] {1, 1_950, 2_048, 9_000}) { // around what is gathered at a time
+        for (int length : new int[] {1, 1_950, 2_048, 9_000
+        }) { // These lengths are around the size of the writer's internal array.
             String text = pattern.formatted("x".repeat(length));
             Message plain = (Message) valid(text, Namespaces.CLIENT);
             Message shared = (Message) valid(text, Namespaces.CLIENT);

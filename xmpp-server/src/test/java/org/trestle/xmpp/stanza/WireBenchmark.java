@@ -15,8 +15,8 @@ import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
- * What a stanza costs on its way in and out, in time and in bytes of heap. Run it with {@code -Dtrestle.bench=true}; one
- * thread, no TLS, no socket; time is CPU time of that thread.
+ * Measures the time and heap allocation for reading and writing a stanza. Run it with {@code -Dtrestle.bench=true}. It
+ * uses one thread without TLS or sockets, and reports that thread's CPU time.
  */
 @EnabledIfSystemProperty(named = "trestle.bench", matches = "true")
 final class WireBenchmark {

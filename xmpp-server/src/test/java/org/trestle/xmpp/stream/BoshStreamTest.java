@@ -26,14 +26,14 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What XEP-0124 asks of a session while time goes by and connections break; the host sends back each message. */
+/** Tests BOSH sessions (XEP-0124) with timeouts and broken connections. The host echoes each message. */
 final class BoshStreamTest {
     private static final String BODY = "<body xmlns='http://jabber.org/protocol/httpbind'";
     private static final String EMPTY = BODY + "/>";
     private static final String LOST = BODY + " type='terminate' condition='item-not-found'/>";
     private static final Pattern SID = Pattern.compile(" sid='([^']+)'");
 
-    /** Only its loop is used, whose time stands still. */
+    /** Provides an event loop with a frozen clock. */
     private final EmbeddedChannel clock = new EmbeddedChannel();
 
     private final FakeHost host = new FakeHost();
@@ -48,7 +48,7 @@ final class BoshStreamTest {
         clock.freezeTime();
     }
 
-    /** A request whose answer may come later. */
+    /** A request whose response may arrive later. */
     private final class Request {
         private final CompletableFuture<Void> gone = new CompletableFuture<>();
         private final CompletableFuture<byte[]> answer;
@@ -59,7 +59,7 @@ final class BoshStreamTest {
             clock.runPendingTasks();
         }
 
-        /** Its connection breaks. */
+        /** Simulates the loss of the request's connection. */
         void breaks() {
             gone.complete(null);
             clock.runPendingTasks();
@@ -143,7 +143,7 @@ final class BoshStreamTest {
         assertTrue(answer.contains("<" + condition + " "), answer);
     }
 
-    /** Section 14.3: what comes while nobody waits for it is kept for the next request. */
+    /** Section 14.3: output that arises while no request is held is kept for the next request. */
     @Test
     void whoAsksAtOnceAfterTheEndIsToldThatItIsOver() {
         open("");
@@ -227,7 +227,7 @@ final class BoshStreamTest {
         Request second = next("ack='" + first + "'", "");
         assertEquals(BODY + " ack='" + rid + "'/>", waits.answer());
         wait(3);
-        // The answer to the first of them did not come.
+        // The response to the first request was lost.
         next("ack='" + first + "'", "");
         assertEquals(BODY + " report='" + (first + 1) + "' time='3000' ack='" + rid + "'/>", second.answer());
         assertEquals(

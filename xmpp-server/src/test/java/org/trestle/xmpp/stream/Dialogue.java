@@ -28,19 +28,26 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * Plays a dialogue against a whole pipeline on a channel in memory. Lines of a dialogue:
+ * Plays a dialogue against a complete pipeline on an in-memory channel. A line that starts with {@code #} is a comment.
+ * The other lines are:
  *
- * <pre>
- * # for the reader
- * ! setting value    before anything is sent: component, plain, peer, refuse, refuse-bind, early, slow-bind, networks, login,
- *                    websocket https or http: each text is a frame then
- * &gt; text             goes to the server; \n, \0 and \xHH are bytes
- * &lt; text             has come back since the last such line, all of it; {} is anything within quotes
- * + 30s              time goes by
- * = closed           or open, or what the session has seen, or "event" words of the host
- * = told words       what the operator was told of logins since the last such line; told alone: nothing
- * * bind             an event outside: the slow bind is answered, accepting, or shutdown
- * </pre>
+ * <p>{@code ! setting value} configures the test before anything is sent: component, plain, peer, refuse, refuse-bind,
+ * early, slow-bind, networks, login, or websocket with https or http, which sends each text as a frame.
+ *
+ * <p>{@code > text} sends the text to the server; \n, \0 and \xHH denote bytes.
+ *
+ * <p>{@code < text} expects exactly this output since the previous such line; an empty pair of braces matches any
+ * quoted value.
+ *
+ * <p>{@code + 30s} advances the clock.
+ *
+ * <p>{@code = state} expects the connection to be closed, open or paused, or expects an event that the session or host
+ * recorded.
+ *
+ * <p>{@code = told text} expects the login events reported since the previous such line; without a text, it expects
+ * none.
+ *
+ * <p>{@code * event} triggers an external event, such as the result of a slow bind or a shutdown.
  */
 final class Dialogue {
     private static final String OPEN = "<stream:stream xmlns='jabber:client'"
@@ -183,8 +190,7 @@ final class Dialogue {
                         .close(StreamError.of(
                                 StreamError.Condition.SYSTEM_SHUTDOWN,
                                 "this node has lost its cluster; connect to another node"));
-            case "move" ->
-                carried().close(StreamError.seeOtherHost("node2.example.com", "this node is taken out of use"));
+            case "move" -> carried().close(StreamError.seeOtherHost("node2.example.com", "this node is being drained"));
             case "disconnect" -> channel.close();
             default -> throw new IllegalArgumentException(what);
         }
@@ -222,7 +228,7 @@ final class Dialogue {
         Matcher matcher = HEX.matcher(text.replace("\\n", "\n").replace("\\0", "\0"));
         byte[] ascii = matcher.replaceAll(hex -> String.valueOf((char) (0xE000 + Integer.parseInt(hex.group(1), 16))))
                 .getBytes(StandardCharsets.UTF_8);
-        // Characters from E000 on were put there for single bytes; three bytes of UTF-8 each.
+        // The characters from U+E000 are placeholders for single bytes, and each takes three bytes in UTF-8.
         ByteBuf out = Unpooled.buffer(ascii.length);
         for (int i = 0; i < ascii.length; i++) {
             if ((ascii[i] & 0xff) == 0xEE) {
@@ -248,7 +254,7 @@ final class Dialogue {
         return text;
     }
 
-    /** A frame that is no text is its name; each ends with a stroke. */
+    /** Renders a non-text frame as its type name. Each frame ends with a vertical bar. */
     private String text(Object out) {
         if (!(out instanceof ByteBuf bytes)) {
             return out.getClass().getSimpleName().replace("WebSocketFrame", "") + '|';
@@ -304,7 +310,7 @@ final class Dialogue {
         public void register() {
             try {
                 super.register();
-            } catch (Exception notRegistered) { // declared so by the channel
+            } catch (Exception notRegistered) { // The channel declares this checked exception.
                 throw new IllegalStateException(notRegistered);
             }
         }

@@ -45,7 +45,7 @@ final class DialogueTest {
         }
     }
 
-    /** A scene begins with {@code == title}; {@code =! title} when it means something else in pieces. */
+    /** A scene begins with {@code == title}, or with {@code =! title} if it cannot be played byte by byte. */
     static List<Scene> scenes() throws IOException {
         List<Scene> scenes = new ArrayList<>();
         try (Stream<Path> files = Files.list(DIRECTORY)) {

@@ -18,16 +18,16 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Serves example.com and echoes messages: a stanza goes back from where it came, stamped with the sender's Jid. */
+/** Serves example.com, and echoes each stanza to its sender, stamped with the sender's JID. */
 public final class FakeHost implements StreamHost, ComponentHost {
     public final FakeMechanisms mechanisms = new FakeMechanisms();
-    /** What happened, in order. */
+    /** The recorded events, in order. */
     final List<String> events = new ArrayList<>();
 
-    /** What the operator was told of logins, in order. */
+    /** The reported login events, in order. */
     final List<String> told = new ArrayList<>();
 
-    /** Complete when a session has heard of the end of its stream. */
+    /** Completes when a session is notified that its stream has ended. */
     final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     boolean accepting = true;
@@ -37,10 +37,10 @@ public final class FakeHost implements StreamHost, ComponentHost {
 
     /** Whether a stanza arrives for a session before its bind is answered. */
     boolean early;
-    /** Whether the next bind is answered by the test only. */
+    /** Whether the test must complete the next bind explicitly. */
     boolean slowBind;
 
-    /** Where a stream that is resumed goes on. */
+    /** The event loop to which a resumed stream moves. */
     @Nullable
     EventLoop moveTo;
 
@@ -130,7 +130,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
         };
     }
 
-    /** Answers the bind that waits. */
+    /** Completes the pending bind. */
     void answerBind(XmppStream stream, FullJid jid) {
         Objects.requireNonNull(bind).complete(new BindResult.Bound(jid, new Echo(stream, jid)));
     }

@@ -13,9 +13,9 @@ import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 
-/** Mechanisms whose every answer a test can tell in advance. The password is always {@code secret}. */
+/** SASL mechanisms with predictable responses. The password is always {@code secret}. */
 public final class FakeMechanisms implements SaslMechanisms {
-    /** What the last exchange knew of its channel. */
+    /** The channel of the latest exchange. */
     public @Nullable SaslChannel channel;
 
     /** The stage that the mechanism SLOW waits for. */
@@ -55,7 +55,7 @@ public final class FakeMechanisms implements SaslMechanisms {
                         : new SaslStep.Failure(LoginRefusal.WRONG_PASSWORD, "name or password is wrong"));
     }
 
-    /** Asks an empty challenge first, then takes the response for the user name, and says it back. */
+    /** Sends a challenge first, then treats the response as the user name and echoes it. */
     private static final class TwoSteps implements SaslExchange {
         private boolean asked;
 

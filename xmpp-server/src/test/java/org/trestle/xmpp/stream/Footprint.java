@@ -11,7 +11,7 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the bytes of all arrays and texts that an object's tokenizer keeps, however deep they are. */
+/** Measures all arrays and strings that are reachable from a stream's tokenizer. */
 final class Footprint {
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Deque<Object> open = new ArrayDeque<>();

@@ -7,7 +7,7 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.charset.StandardCharsets;
 import org.trestle.xmpp.stream.HostilePeer.Kind;
 
-/** Any bytes of a component behind its header: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. */
+/** Fuzzes the input after a component's header. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
 final class HandshakeFuzzTest {
 
     @FuzzTest(maxDuration = "60s")

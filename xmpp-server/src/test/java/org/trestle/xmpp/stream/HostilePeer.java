@@ -9,18 +9,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A peer on a channel in memory, and what the server keeps for it. */
+/** A peer on an in-memory channel. It measures the memory that the server retains for it. */
 final class HostilePeer {
 
-    /** How far it has got when it begins to be hostile. */
+    /** The state of the stream before the hostile input begins. */
     enum Kind {
-        /** It has said nothing. */
+        /** The peer has sent no header. */
         STRANGER,
-        /** It has sent a client's header. */
+        /** The peer has sent a client header. */
         OPENED,
-        /** It is a client that is bound. */
+        /** The peer is a bound client. */
         CLIENT,
-        /** It has sent a component's header. */
+        /** The peer has sent a component header. */
         COMPONENT
     }
 
@@ -29,7 +29,7 @@ final class HostilePeer {
     private static final String COMPONENT = "<stream:stream xmlns='jabber:component:accept'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='bridge.example.com'>";
 
-    /** What one read brings at most. */
+    /** The maximum size of one read. */
     private static final int READ = 2048;
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
@@ -77,7 +77,10 @@ final class HostilePeer {
         }
     }
 
-    /** Sends the text in pieces of a read each, as far as the server takes it, and looks at what is kept after each. */
+    /**
+     * Sends the text in chunks until the server closes the connection, and measures the retained memory after each
+     * chunk.
+     */
     void send(String text) {
         for (int at = 0; at < text.length() && channel.isOpen(); at += READ) {
             write(text.substring(at, Math.min(text.length(), at + READ)));
@@ -85,7 +88,7 @@ final class HostilePeer {
         }
     }
 
-    /** The same for bytes, whole. */
+    /** Sends bytes in a single read. */
     void send(byte[] bytes) {
         if (channel.isOpen()) {
             channel.writeInbound(allocator.buffer(Math.max(1, bytes.length)).writeBytes(bytes));
@@ -106,7 +109,7 @@ final class HostilePeer {
         return channel.isOpen();
     }
 
-    /** All that has come back since it began to be hostile. */
+    /** Returns all output since the hostile input began. */
     String back() {
         channel.runPendingTasks();
         for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
@@ -116,12 +119,12 @@ final class HostilePeer {
         return back.toString();
     }
 
-    /** What has happened on the sessions of the host. */
+    /** Returns the events that the host's sessions have recorded. */
     List<String> events() {
         return host.events;
     }
 
-    /** The bytes of arrays that the stream's reader of XML keeps now, and of buffers that are not what goes back. */
+    /** Returns the memory that the tokenizer and the buffers retain, excluding output. */
     long kept() {
         back();
         return Footprint.of(handler)
@@ -137,7 +140,7 @@ final class HostilePeer {
         return counters.total(StreamCounters.Event.INTERNAL_ERROR);
     }
 
-    /** Closes the connection; nothing may be left. */
+    /** Closes the connection and checks that no buffer has leaked. */
     void leave() {
         channel.close();
         channel.runPendingTasks();
@@ -163,7 +166,7 @@ final class HostilePeer {
         public void register() {
             try {
                 super.register();
-            } catch (Exception notRegistered) { // declared so by the channel
+            } catch (Exception notRegistered) { // The channel declares this checked exception.
                 throw new IllegalStateException(notRegistered);
             }
         }

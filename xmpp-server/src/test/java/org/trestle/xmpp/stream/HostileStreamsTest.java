@@ -13,8 +13,8 @@ import org.trestle.xmpp.stream.HostilePeer.Kind;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /**
- * Each way to make a server hold, compute or wait for more than a peer is worth, and where it ends. What a connection keeps
- * is counted after each piece that came.
+ * Tests the limits against input that is designed to consume memory, processor time or connections. The retained memory
+ * is measured after each chunk.
  */
 final class HostileStreamsTest {
     private static final XmlLimits STRANGER = XmlLimits.BEFORE_AUTHENTICATION;
@@ -22,7 +22,7 @@ final class HostileStreamsTest {
     private static final String RESTRICTED = "restricted-xml";
     private static final String POLICY = "policy-violation";
 
-    /** Tables of names, positions and prefixes, and what the last read brought. */
+    /** The allowance for the tables of names, positions and prefixes, and for the latest read. */
     private static final int TABLES = 32 * 1024;
 
     private HostilePeer peer = new HostilePeer(Kind.STRANGER);
@@ -127,14 +127,14 @@ final class HostileStreamsTest {
     void deepStanza() {
         begin(Kind.CLIENT);
         peer.send("<message>" + "<a>".repeat(100_000));
-        assertPolicy(KNOWN, "elements inside each other");
+        assertPolicy(KNOWN, "elements are nested more than");
     }
 
     @Test
     void deepBeforeAuthentication() {
         begin(Kind.OPENED);
         peer.send("<auth>" + "<a>".repeat(100_000));
-        assertPolicy(STRANGER, "elements inside each other");
+        assertPolicy(STRANGER, "elements are nested more than");
     }
 
     @Test
@@ -142,7 +142,7 @@ final class HostileStreamsTest {
         begin(Kind.CLIENT);
         peer.send("<message to='example.com'>" + "<a/>".repeat(60_000) + "</message>");
         assertTrue(peer.isOpen());
-        // Where each of them begins and ends is kept as long as the stanza is not whole.
+        // The position of each child is retained until the stanza is complete.
         assertTrue(peer.most() <= 4 * KNOWN.maxBytes() + TABLES, "kept: " + peer.most());
         assertTrue(peer.kept() <= TABLES, "still kept: " + peer.kept());
     }
@@ -195,7 +195,7 @@ final class HostileStreamsTest {
         assertPolicy(STRANGER, "distinct names in one element");
     }
 
-    /** Names of one value of the hash that Java's strings have: two letters for each of twelve bits. */
+    /** The names have the same Java string hash: each of twelve bits selects one of two colliding letter pairs. */
     @Test
     void nameFloodOfEqualHashes() {
         begin(Kind.CLIENT);
@@ -225,7 +225,7 @@ final class HostileStreamsTest {
         assertPolicy(KNOWN, "namespace declarations in scope");
     }
 
-    /** One long namespace and many elements whose prefix stands for it. */
+    /** Many elements use the prefix of one long namespace. */
     @Test
     void namespaceBomb() {
         begin(Kind.CLIENT);
@@ -239,7 +239,7 @@ final class HostileStreamsTest {
         int most = KNOWN.maxAttributes();
         peer.send("<message" + many(most, i -> " xmlns:p" + i + "='" + "u".repeat(200) + "'") + ">"
                 + many(most, i -> "<p" + i + ":a/>") + "<a/>".repeat(50_000) + "</message>");
-        assertPolicy(KNOWN, "with the prefixes of its surroundings");
+        assertPolicy(KNOWN, "after its inherited prefixes are redeclared");
     }
 
     private static String many(int count, IntFunction<String> each) {
@@ -252,7 +252,7 @@ final class HostileStreamsTest {
         assertTrue(said.contains(words), said);
     }
 
-    /** The stream ended with this error, keeps nothing now and has never kept more than so much. */
+    /** Asserts that the stream ended with this error, retains nothing now, and never exceeded the given memory. */
     private void assertEnds(String condition, int most) {
         String said = peer.back();
         assertTrue(said.contains("<stream:error><" + condition + " "), "said: " + said);

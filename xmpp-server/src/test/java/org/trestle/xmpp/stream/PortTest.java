@@ -48,7 +48,7 @@ import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlLimits;
 
-/** Both ports over real sockets on loopback, with a certificate that has signed itself. */
+/** Tests the client and component ports over loopback sockets, with a self-signed certificate. */
 @Timeout(240)
 final class PortTest {
     private static final StreamError GOODBYE = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "goodbye");
@@ -114,7 +114,7 @@ final class PortTest {
         }
     }
 
-    /** RFC 6120 5.4.3.3: what comes in plain text behind the answer is no part of the stream that TLS protects. */
+    /** RFC 6120 5.4.3.3: plaintext that follows {@code <proceed/>} is not part of the encrypted stream. */
     @Test
     void plainTextBehindStarttlsIsNotTakenForTls() throws Exception {
         try (WireClient client = client(ClientSettings.DEFAULT)) {
@@ -150,7 +150,7 @@ final class PortTest {
         }
     }
 
-    /** Several clients, so that with two loops both happen: to another loop, and to the own. */
+    /** With two event loops, several clients cover both a move to another loop and a move to the same loop. */
     @Test
     void aStreamGoesOnOnAnotherLoop() throws Exception {
         host.moveTo = GROUP.next();
@@ -209,7 +209,7 @@ final class PortTest {
 
     @Test
     void oldVersionsOfTlsAreNotSpoken() {
-        // A client of this JDK speaks none of them either, so this asks the engine.
+        // This JDK's client does not support them either, so the test inspects the engine.
         assertEquals(
                 List.of("TLSv1.3", "TLSv1.2"),
                 List.of(tls().newEngine(UnpooledByteBufAllocator.DEFAULT).getEnabledProtocols()));

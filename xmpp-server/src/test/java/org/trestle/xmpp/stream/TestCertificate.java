@@ -19,10 +19,10 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A key with a certificate that it has signed itself, for example.com. */
+/** A key and a self-signed certificate for example.com. */
 public record TestCertificate(KeyPair key, X509Certificate certificate) {
 
-    /** What shows this certificate to whoever asks. */
+    /** Returns a key manager that always presents this certificate. */
     public X509ExtendedKeyManager keys() {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.net.TlsExporter;
 
-/** The hash of the server's certificate follows from how it is signed (RFC 5929 4.1). */
+/** The hash algorithm for the server's certificate depends on its signature algorithm (RFC 5929 4.1). */
 final class TlsBindingsTest {
 
     @ParameterizedTest
@@ -53,7 +53,7 @@ final class TlsBindingsTest {
                 bindings.data("tls-server-end-point"));
     }
 
-    /** What another implementation, OpenSSL 3.0.19, has exported from the secrets that it wrote into its log of keys. */
+    /** The expected values were exported by OpenSSL 3.0.19, and the secrets come from its key log. */
     @ParameterizedTest
     @CsvSource({
         "9f630490585315a05cb518a1ad12399dd1e97d60e5dfabf99f60d0b5a408ab03,"

@@ -42,7 +42,7 @@ import org.trestle.net.ServerTls.Provider;
 import org.trestle.net.TlsExporter;
 import org.trestle.net.Transports;
 
-/** What the streams know of TLS, with each of those who can do the work. */
+/** Tests the TLS properties of streams with each TLS provider. */
 @Timeout(240)
 final class TlsTest {
     private static final TestCertificate SERVER = TestCertificate.create();
@@ -54,7 +54,7 @@ final class TlsTest {
     private @Nullable StreamServer clients;
     private @Nullable SslContext tls;
 
-    /** What the last handshake knew of the domain. */
+    /** The domain that the latest handshake requested. */
     private volatile @Nullable String asked;
 
     static Stream<Provider> providers() {
@@ -89,7 +89,7 @@ final class TlsTest {
         }
     }
 
-    /** A session that waits for another connection is asked how it was connected. */
+    /** A session that awaits resumption still needs to know whether its connection used TLS. */
     @ParameterizedTest
     @MethodSource("providers")
     void aConnectionThatIsGoneWasSecured(Provider provider) throws Exception {
@@ -120,7 +120,7 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void theKeysOfTheConnectionBindWhereThePlatformGivesThemOut(Provider provider) throws Exception {
-        boolean known = Runtime.version().feature() >= 25; // to the client, which is always the JDK's
+        boolean known = Runtime.version().feature() >= 25; // The client always uses the JDK.
         boolean exported = provider == Provider.OPENSSL || known;
         try (WireClient client = client(provider, List.of())) {
             client.startTls();
@@ -182,7 +182,7 @@ final class TlsTest {
             client.send(WireClient.OPEN.replace("example.com", "bücher.example"))
                     .until("</stream:features>");
         }
-        try (WireClient client = again().asking("node1.example.net")) { // the name of a machine
+        try (WireClient client = again().asking("node1.example.net")) { // This is a host name, not a served domain.
             client.startTls();
             client.login("juliet", "balcony");
         }
@@ -224,7 +224,7 @@ final class TlsTest {
         }
     }
 
-    /** Notes what it is asked. */
+    /** Records the requested domain. */
     private final class Noticing extends X509ExtendedKeyManager {
         private final X509ExtendedKeyManager keys;
 

@@ -21,7 +21,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A client that knows sockets and text only. Waits at most a minute and a half for anything. */
+/** A client that sends and reads raw text on a socket. Each read times out after 90 seconds. */
 public final class WireClient implements AutoCloseable {
     public static final String OPEN = "<stream:stream xmlns='jabber:client'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='example.com' version='1.0'>";
@@ -35,13 +35,13 @@ public final class WireClient implements AutoCloseable {
         socket.setSoTimeout(90_000);
     }
 
-    /** Shows this certificate when it is asked for one, whomever the server trusts. */
+    /** Presents this certificate on request, regardless of the CAs that the server names. */
     public WireClient with(TestCertificate certificate) {
         keys = new KeyManager[] {new Shows(certificate)};
         return this;
     }
 
-    /** The name that it asks for in its TLS handshake. */
+    /** Sets the SNI name. */
     public WireClient asking(String serverName) {
         this.serverName = serverName;
         return this;
@@ -53,12 +53,12 @@ public final class WireClient implements AutoCloseable {
         return this;
     }
 
-    /** What it speaks over now. */
+    /** Returns the current socket. */
     public Socket socket() {
         return socket;
     }
 
-    /** Reads up to and with these words. */
+    /** Reads up to and including this text. */
     public String until(String words) throws IOException {
         StringBuilder text = new StringBuilder();
         InputStream in = socket.getInputStream();
@@ -72,12 +72,12 @@ public final class WireClient implements AutoCloseable {
         return text.toString();
     }
 
-    /** Reads all there is until the server closes the connection. */
+    /** Reads until the server closes the connection. */
     public String rest() throws IOException {
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** Shakes hands with whoever is there; gives the protocol's version. */
+    /** Performs a TLS handshake without verifying the server, and returns the protocol version. */
     public String startTls(String... applicationProtocols) throws IOException {
         return startTlsOf(List.of("TLSv1.3", "TLSv1.2"), applicationProtocols);
     }
@@ -105,7 +105,7 @@ public final class WireClient implements AutoCloseable {
         return (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
     }
 
-    /** Authenticates and binds; the stream must be allowed to. */
+    /** Authenticates and binds a resource. The connection must already permit authentication. */
     public WireClient login(String name, String resource) throws IOException {
         authenticate(name);
         send("<iq id='b' type='set'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
@@ -114,7 +114,7 @@ public final class WireClient implements AutoCloseable {
         return this;
     }
 
-    /** Authenticates and opens the stream that follows. */
+    /** Authenticates and restarts the stream. */
     WireClient authenticate(String name) throws IOException {
         String plain = Base64.getEncoder().encodeToString(("\0" + name + "\0secret").getBytes(StandardCharsets.UTF_8));
         send(OPEN).until("</stream:features>");
@@ -178,7 +178,7 @@ public final class WireClient implements AutoCloseable {
         }
     }
 
-    /** Whose certificate it is the tests look at themselves. */
+    /** Accepts any certificate, because the tests inspect it themselves. */
     private static final class TrustsAll implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}

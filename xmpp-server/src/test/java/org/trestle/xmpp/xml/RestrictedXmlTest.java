@@ -15,8 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What XML allows and RFC 6120 11.1 forbids, put in at every place of a document: where the parser of the JDK takes it, the
- * tokenizer refuses with {@code restricted-xml}, whole and byte by byte; where it is plain text to both, both read the same.
+ * Inserts constructs that XML allows and RFC 6120 11.1 forbids at every position of a document. Wherever the JDK's
+ * parser accepts one as markup, the tokenizer must report {@code restricted-xml}, regardless of chunking. Where it is
+ * plain text, both must agree.
  */
 final class RestrictedXmlTest {
     private static final String STREAM =
@@ -40,7 +41,7 @@ final class RestrictedXmlTest {
                 taken++;
             }
         }
-        // Before everything, and at each place of text: between two tags, or in front of or behind each character.
+        // The valid positions are the start of the document and every position in text.
         assertEquals(11, taken);
     }
 
@@ -63,7 +64,7 @@ final class RestrictedXmlTest {
         return at >= STREAM.indexOf("<t>") && at <= STREAM.indexOf("]]>");
     }
 
-    /** Where any text is one too many. */
+    /** Whether the position is between stanzas, where no text is allowed. */
     private static boolean isBetweenStanzas(int at) {
         return at == STREAM.indexOf("<m") || at > STREAM.indexOf("</m>") + 3;
     }
@@ -73,7 +74,7 @@ final class RestrictedXmlTest {
         assertEquals(Token.Rule.RESTRICTED_XML, violation.rule(), document);
     }
 
-    /** The last token, which is the same however the bytes come. */
+    /** Returns the last token, after checking that chunking does not affect the tokens. */
     private static Token last(String document) {
         byte[] bytes = document.getBytes(StandardCharsets.UTF_8);
         XmlLimits limits = XmlLimits.BEFORE_AUTHENTICATION;

@@ -17,11 +17,14 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.junit.jupiter.api.Test;
 
-/** Random documents, whole and damaged: the JDK's parser and ours must agree on what is well-formed and what it says. */
+/**
+ * Compares the tokenizer with the JDK's parser on random valid and corrupted documents. They must agree on
+ * well-formedness and content.
+ */
 final class TokenizerAgainstStaxTest {
     private static final int DOCUMENTS = 20_000;
     private static final XmlLimits LIMITS = new XmlLimits(64 * 1024, 100, 64, 256, 128, 1024);
-    /** What breaks a rule of XMPP, and may be well-formed. */
+    /** Violations of XMPP's restrictions, which may still be well-formed XML. */
     private static final Set<Token.Rule> XMPP_ONLY =
             Set.of(Token.Rule.RESTRICTED_XML, Token.Rule.BAD_FORMAT, Token.Rule.POLICY_VIOLATION);
 
@@ -77,7 +80,7 @@ final class TokenizerAgainstStaxTest {
                 pieces.add(Arrays.copyOfRange(bytes, at, to));
                 at = to;
             }
-            // Limits so low that documents run into them.
+            // These limits are low enough for the documents to exceed them.
             XmlLimits limits = new XmlLimits(1024, 3, 8, 32, 8, 16);
             assertEquals(
                     TokenizerTest.described(List.of(bytes), limits),
@@ -86,7 +89,7 @@ final class TokenizerAgainstStaxTest {
         }
     }
 
-    /** We stop at the end of the stream; another parser also looks at what is behind it. */
+    /** The tokenizer stops at the end of the stream, whereas the JDK's parser also checks what follows. */
     private static String upToTheEndOfTheStream(String document) {
         Tokenizer tokenizer = new Tokenizer(LIMITS);
         for (int i = 0; i < document.length(); i++) {
@@ -112,7 +115,7 @@ final class TokenizerAgainstStaxTest {
         return document;
     }
 
-    /** Puts the stream together again from its tokens, each content on its own. */
+    /** Rebuilds the tree from the tokens, parsing each first-level element separately. */
     private static Element tree(List<Token> tokens) {
         StartTag header = ((Token.Header) tokens.get(0)).tag();
         List<ElementContent> children = new ArrayList<>();
@@ -187,7 +190,7 @@ final class TokenizerAgainstStaxTest {
         };
     }
 
-    /** What the JDK reads. White space between children is left out. */
+    /** Returns the result of the JDK's parser, without the whitespace between first-level elements. */
     private String stax(String document) {
         try {
             XMLStreamReader reader = factory.createXMLStreamReader(
@@ -197,7 +200,7 @@ final class TokenizerAgainstStaxTest {
             while (reader.hasNext()) {
                 reader.next();
             }
-            // It takes names that begin with a colon, which Namespaces in XML 1.0, 4 does not.
+            // The JDK accepts names that begin with a colon, which Namespaces in XML 1.0, 4 forbids.
             return hasColon(root) ? "not well-formed" : root.toString();
         } catch (XMLStreamException notWellFormed) {
             return "not well-formed";

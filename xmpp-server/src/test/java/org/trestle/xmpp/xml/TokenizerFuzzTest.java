@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.util.List;
 
-/** Any bytes as a stream: the corpus, or, with {@code JAZZER_FUZZ=1}, ever new ones. */
+/** Fuzzes the tokenizer. Runs the corpus, or generates new inputs with {@code JAZZER_FUZZ=1}. */
 final class TokenizerFuzzTest {
     private static final XmlLimits LOW = new XmlLimits(1024, 3, 8, 40, 8, 16);
 
@@ -18,7 +18,7 @@ final class TokenizerFuzzTest {
         }
         for (Token token : TokenizerTest.tokens(List.of(input), XmlLimits.BEFORE_AUTHENTICATION)) {
             if (token instanceof Token.Child child) {
-                // What is written from a tree is read as the same tree.
+                // Serializing and parsing a tree yields the same tree.
                 assertEquals(child.element(), Element.parse(child.element().toString()));
             }
         }

@@ -22,7 +22,7 @@ final class TokenizerTest {
             + " to='example.com' version='1.0'>";
     private static final XmlLimits LIMITS = new XmlLimits(2048, 6, 8, 40, 8, 40);
 
-    /** A declaration of the namespace of XML would end the stream of whoever gets the element. */
+    /** Declaring the XML namespace would make the recipient close its stream. */
     @Test
     void elementsOfTheNamespaceOfXmlAreWrittenWithItsPrefix() {
         for (String text : List.of(
@@ -171,7 +171,7 @@ final class TokenizerTest {
     void keepsItsLimits() {
         assertLimit("<a><b>" + "x".repeat(3000), "2048 bytes in one first-level element");
         assertLimit("<a b='" + "x".repeat(3000), "2048 bytes in one stream header");
-        assertLimit("<a><b>" + "<c>".repeat(7), "6 elements inside each other");
+        assertLimit("<a><b>" + "<c>".repeat(7), "nested more than 6 levels deep");
         assertLimit("<a><b a='' b='' c='' d='' e='' f='' g='' h='' i=''/>", "8 attributes in one tag");
         StringBuilder names = new StringBuilder("<a><b>");
         for (int i = 0; i < 40; i++) {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class XmlBytesTest {
-    /** Each part ends before, at and behind the end of the array once. */
+    /** The lengths make each part end before, at and after the end of the internal array. */
     @Test
     void partsOfAnyLengthComeOutAsTheTreeWouldWriteThem() {
         for (String last : List.of("", "'<&\n", "é", "😀")) {

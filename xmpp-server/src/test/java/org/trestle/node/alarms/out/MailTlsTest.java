@@ -74,7 +74,7 @@ final class MailTlsTest {
         Authority.Wish old = new Authority.Wish("CN=mail", "localhost").valid(Duration.ofDays(9), Duration.ofDays(-1));
         try (MailServer server = server(security, old)) {
             String ended = refusal(server, security, bundle);
-            assertTrue(ended.startsWith("its certificate ended at "), ended);
+            assertTrue(ended.startsWith("its certificate expired at "), ended);
             assertEquals(
                     List.of(),
                     server.lines.stream()
