@@ -1,4 +1,4 @@
-// A call: who is there, and a session with each. The call bridge tells (docs/callbridge.md).
+// A call: who is there, and a session with each. The call bridge tells (docs/reference/call-bridges.md).
 import {Client} from './client.js';
 import {JINGLE} from './jingle.js';
 import {Peer} from './peer.js';

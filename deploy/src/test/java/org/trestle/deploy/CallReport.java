@@ -8,15 +8,15 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.trestle.deploy.CallRecord.Kill;
 
-/** What it meant for the guests of a call that nodes were killed, as {@code docs/measured/call.md} tells it. */
+/** Reports the effect of node failures on the guests of a call, and writes {@code docs/measured/call.md}. */
 record CallReport(CallRecord record) {
     private static final int DRAWN = 3;
 
     /** A line for each node that was killed. */
     String table() {
         List<String> guests = record.guests();
-        StringBuilder text = new StringBuilder("| killed |");
-        guests.forEach(guest -> text.append(" %s: no sound or picture for | session goes on after |".formatted(guest)));
+        StringBuilder text = new StringBuilder("| Killed node |");
+        guests.forEach(guest -> text.append(" %s: media gap | session resumed after |".formatted(guest)));
         text.append("\n|---|").append("---|---|".repeat(guests.size())).append('\n');
         for (Kill kill : record.kills()) {
             text.append("| ").append(kill.node()).append(" |");
@@ -45,19 +45,21 @@ record CallReport(CallRecord record) {
                 .sorted()
                 .toList();
         return """
-                # A call while nodes die
+                # A call during node failures
 
-                ![Sound and picture of two guests while each node is killed](call.svg)
+                ![Audio and video of two guests while each node is killed](call.svg)
 
-                `CallsIT`, %s, Java %s, %d processors, which do everything: three nodes with their usual timing, a call bridge, and Chromium with both guests, whose sound and
-                picture (160×120, 10 a second) go through relays only. Each node is killed with SIGKILL in turn, and started again before the next one. The browsers
-                count the bytes that reach them ten times a second: a bar each, twice the usual at most. The table has the longest time without more sound, or without more
-                picture. An empty place: the guest was with another node.
+                Measured with `CallsIT` on %s, with Java %s. One host with %d processors runs three nodes with the default timing, a call bridge, and Chromium
+                with both guests. Their audio and video (160×120, 10 frames per second) pass only through the TURN relays. Each node in turn is killed with SIGKILL,
+                and restarted before the next kill. See the [method](../reference/benchmarks.md#method).
+
+                The browsers count the received bytes ten times per second. The chart has one bar per sample, capped at twice the usual value. The *media gap* is
+                the longest time without audio or without video. An empty cell means that the guest was connected to another node.
 
                 %s
-                Half of the time it was at most %d ms, and %d ms at worst. %d times somebody had to log in anew; nobody saw the other leave.
+                The median gap was %d ms, and the longest was %d ms. The guests had to log in again %d times, and neither saw the other leave.
 
-                Repeat: `mvn -pl deploy verify -Dit.test=CallsIT -Dtrestle.kills=%d -Dtrestle.measured=../docs/measured`
+                To reproduce: `mvn -pl deploy verify -Dit.test=CallsIT -Dtrestle.kills=%d -Dtrestle.measured=../docs/measured`
                 """.formatted(
                         LocalDate.now(ZoneOffset.UTC),
                         System.getProperty("java.version"),

@@ -200,7 +200,7 @@ final class HistoriesIT {
                 Three nodes run with a heap of 192 MiB and the default timing, each in its own network namespace. One fault follows another.
                 Meanwhile three users send messages to each other and to a room every %d ms and resume their sessions on other nodes, a fourth
                 logs in again while its previous client is still connected, two more join and leave the room, and an operator changes settings.
-                A checker then compares the recorded history with the [delivery guarantee](../xmpp.md#delivery-guarantee).
+                A checker then compares the recorded history with the [delivery guarantee](../explanation/failover.md#delivery-guarantee).
 
                 %s
                 %s

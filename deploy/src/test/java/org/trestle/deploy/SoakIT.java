@@ -162,11 +162,13 @@ final class SoakIT {
         return """
                 # Soak
 
-                `deploy/soak --minutes %d --calm %d --seed %d`, %s, Java %s, %d processors: three nodes with a heap of 192 MiB and the timing that
-                they have by default, each on a network of its own. %d people write to each other, three call bridges exchange stanzas, an
-                operator adds call bridges on every node in turn; %d times something happened to the nodes. *Lost* is what was acknowledged (XEP-0198)
-                and neither delivered nor returned: *with a killed node* when the sender's or the receiver's node was killed while it was on its way,
-                in the memory of these two only. Call bridges (XEP-0114) have no acknowledgement: theirs are lost with connections, too.
+                Measured with `deploy/soak --minutes %d --calm %d --seed %d` on %s, with Java %s and %d processors. Three nodes run with a heap of
+                192 MiB and the default timing, each in its own network namespace. %d users exchange messages, three call bridges exchange stanzas, and
+                an operator adds call bridges on each node in turn. The run injected %d faults. See the [method](../reference/benchmarks.md#method).
+
+                A message is *lost* if it was acknowledged (XEP-0198) but neither delivered nor returned. It is *lost with a killed node* if the sender's
+                or the recipient's node was killed while the message was in flight between them. Call bridges (XEP-0114) have no acknowledgements, so
+                their stanzas can also be lost with a connection.
 
                 """.formatted(
                         Long.getLong("trestle.minutes", 0),
@@ -192,7 +194,7 @@ final class SoakIT {
                 bridges.exchanges().stream().mapToLong(Exchange::returnedCount).sum();
         long lost = bridges.exchanges().stream().mapToLong(Exchange::lost).sum();
         StringBuilder text = new StringBuilder();
-        text.append("| what happened | times | whole again after, median | worst |\n|---|---|---|---|\n");
+        text.append("| fault | count | recovery time, median | worst |\n|---|---|---|---|\n");
         recoveries.forEach((mishap, times) -> {
             List<Long> sorted = times.stream().sorted().toList();
             text.append("| %s | %d | %d ms | %d ms |%n"
@@ -203,8 +205,8 @@ final class SoakIT {
                             sorted.get(sorted.size() - 1)));
         });
         text.append(
-                "\n| | sent | acknowledged | delivered | returned | twice | lost with a killed node | lost otherwise |\n|---|---|---|---|---|---|---|---|\n");
-        text.append("| messages between people | %d | %d | %d | %d | %d | %d | %d |%n"
+                "\n| | sent | acknowledged | delivered | returned | duplicated | lost with a killed node | lost otherwise |\n|---|---|---|---|---|---|---|---|\n");
+        text.append("| messages between users | %d | %d | %d | %d | %d | %d | %d |%n"
                 .formatted(
                         count.written(),
                         count.acknowledged(),

@@ -52,7 +52,7 @@ final class BudgetTest {
 
     @Test
     void theManualListsEveryBudget() throws IOException {
-        String page = Files.readString(Path.of("../docs/limits.md"));
+        String page = Files.readString(Path.of("../docs/reference/limits.md"));
         assertEquals(
                 List.of(),
                 Stream.of(Resource.values())

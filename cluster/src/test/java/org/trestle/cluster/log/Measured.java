@@ -18,22 +18,22 @@ final class Measured {
     static void kills(List<Long> outages, int acknowledged) {
         int count = outages.size();
         String text = String.format(
-                "%d kills, first write after the kill: p50 %d ms, p95 %d ms, max %d ms; acknowledged %d, lost 0, twice 0",
+                "%d kills, first write after the kill: p50 %d ms, p95 %d ms, max %d ms; acknowledged %d, lost 0, duplicated 0",
                 count, outages.get(count / 2), outages.get(count * 95 / 100), outages.get(count - 1), acknowledged);
         note("leader kills", text);
         String file = System.getProperty("trestle.measured");
         if (file != null) {
             try {
                 Files.writeString(Path.of(file), """
-                        # Leader kills
+                        # Write latency after a leader failure
 
-                        Three nodes in one process on a simulated network, real disk with fsync, three writers. The
-                        leader is closed without warning and its connections are refused; a surviving node writes at
-                        once; the old leader comes back from its disk.
+                        Three nodes run in one process on a simulated network, with a real disk, fsync and three writers. The leader is
+                        closed without warning, and connections to it are refused. A surviving node then writes immediately, and the
+                        former leader restarts from its disk. See the [method](../reference/benchmarks.md#method).
 
-                        Last run (JDK %s, %d processors): %s.
+                        Result (JDK %s, %d processors): %s.
 
-                        Repeat: `mvn -pl cluster test -Dtest=AtomixEngineTest -Dtrestle.kills=100 \
+                        To reproduce: `mvn -pl cluster test -Dtest=AtomixEngineTest -Dtrestle.kills=100 \
                         -Dtrestle.measured=../docs/measured/leader-kills.md`
                         """.formatted(
                         System.getProperty("java.version"), Runtime.getRuntime().availableProcessors(), text));

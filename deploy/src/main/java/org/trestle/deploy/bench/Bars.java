@@ -74,7 +74,7 @@ final class Bars {
                 .findAny()
                 .isPresent();
         if (aims) {
-            legend("what it should need at most", new Picture.Stroke(MARGIN + BAR / 2.0, y - RISE, BAR + 2 * RISE));
+            legend("target (maximum)", new Picture.Stroke(MARGIN + BAR / 2.0, y - RISE, BAR + 2 * RISE));
         }
         words(
                 Results.asWords(results.rounds(), false) + "; shorter is better; each group has its own scale.",

@@ -83,7 +83,7 @@ public final class Results {
     }
 
     /**
-     * How a figure comes of so many rounds, in words: "Medians of 3 rounds".
+     * How a figure comes of so many rounds, in words: "Median of 3 rounds".
      *
      * @param range whether the lowest and the highest are written beside it
      */
@@ -91,10 +91,9 @@ public final class Results {
         String words = switch (rounds) {
             case 1 -> "One round";
             case 2 -> "The worse of 2 rounds";
-            default ->
-                "Medians of " + rounds + " rounds" + (rounds % 2 == 0 ? ", of the two in the middle the worse" : "");
+            default -> "Median of " + rounds + " rounds" + (rounds % 2 == 0 ? ", using the worse middle value" : "");
         };
-        return words + (range && rounds > 1 ? " (lowest to highest)" : "");
+        return words + (range && rounds > 1 ? " (range in parentheses)" : "");
     }
 
     void add(Contender server, Workload<?> workload, Workload.Sample sample) {
@@ -143,7 +142,7 @@ public final class Results {
         boolean aims = rows().stream().anyMatch(row -> !row.aims().isEmpty());
         StringBuilder text = new StringBuilder("| |");
         servers().forEach(server -> text.append(' ').append(heading(server)).append(" |"));
-        text.append(aims ? " at most |" : "");
+        text.append(aims ? " Target (maximum) |" : "");
         text.append("\n|---|").append("---|".repeat(servers.size() + (aims ? 1 : 0)));
         text.append('\n');
         for (Row row : rows()) {

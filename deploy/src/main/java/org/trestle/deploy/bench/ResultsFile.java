@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class ResultsFile {
-    private static final String FIRST = "# What was measured; the table and the picture beside it are made of this with"
-            + " \"deploy/bench ... --redraw\".";
+    private static final String FIRST =
+            "# Raw results. The page and the chart beside this file are generated from it with"
+                    + " \"deploy/bench ... --redraw\".";
 
     private final Results results = new Results();
     private Results.@Nullable Row row;

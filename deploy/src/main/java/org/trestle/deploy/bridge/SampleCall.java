@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that guests join, as {@code docs/callbridge.md} has it: it tells each who is there, and hands on what they say to each
+ * A call that guests join, as {@code docs/reference/call-bridges.md} has it: it tells each who is there, and hands on what they say to each
  * other. One thread.
  */
 final class SampleCall {

@@ -87,7 +87,7 @@ final class BarsTest {
                         "Costs",
                         "Trestle 0.1",
                         "coturn 4.6.1 (Debian)",
-                        "what it should need at most",
+                        "target (maximum)",
                         "single packets",
                         "CPU µs/packet; at most 5.00: met",
                         "Trestle",

@@ -61,10 +61,10 @@ final class ResultsTest {
     @Test
     void theWordsSayHowManyRoundsAndWhichOfThemIsShown() {
         assertEquals("One round", Results.asWords(1, true));
-        assertEquals("The worse of 2 rounds (lowest to highest)", Results.asWords(2, true));
+        assertEquals("The worse of 2 rounds (range in parentheses)", Results.asWords(2, true));
         assertEquals("The worse of 2 rounds", Results.asWords(2, false));
-        assertEquals("Medians of 3 rounds (lowest to highest)", Results.asWords(3, true));
-        assertEquals("Medians of 4 rounds, of the two in the middle the worse", Results.asWords(4, false));
+        assertEquals("Median of 3 rounds (range in parentheses)", Results.asWords(3, true));
+        assertEquals("Median of 4 rounds, using the worse middle value", Results.asWords(4, false));
     }
 
     @Test

@@ -131,7 +131,7 @@ final class RoundsTest {
         Results results = new Rounds(new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8))
                 .run(List.of(new Server("a"), new Server("b"), new Server("c")), List.of(chat), 1);
         assertEquals("""
-                | | a 1.0 | b 1.0 | c 1.0 | at most |
+                | | a 1.0 | b 1.0 | c 1.0 | Target (maximum) |
                 |---|---|---|---|---|
                 | chat, CPU µs/message | **9.00** | **4.00** | **20.0** | 8.50: **missed**<br>10.0 (2.5 × the best of b, c; measured 2.25 ×): met |
                 """, results.table());

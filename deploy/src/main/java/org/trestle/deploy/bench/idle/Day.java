@@ -26,12 +26,14 @@ record Day(int faster, Duration lived, long elections, List<List<Long>> mebibyte
         return String.format(
                 Locale.ROOT,
                 """
-                # The memory of an idle cluster through a day
+                # Memory of an idle cluster over a day
 
-                `deploy/bench day --hours %d --faster %d`. Three nodes as they are installed, on one machine with %d processors. %s \
-                By their own logs they ran for %.1f hours; elections in that time: %d. Memory is what is resident, in MiB, read each minute.
+                Measured with `deploy/bench day --hours %d --faster %d`: three nodes with the default configuration on one host with %d processors.
+                %s
+                According to their logs, the nodes ran for %.1f hours and held %d elections. The table gives the resident memory in MiB, sampled every minute.
+                See the [method](../reference/benchmarks.md#method).
 
-                | | %s | highest in the last hour | highest of all | at most, in the last hour |
+                | Node | %s | peak in the last hour | overall peak | target for the last hour |
                 |---|%s---|---|---|
                 %s""",
                 hours,
@@ -49,10 +51,10 @@ record Day(int faster, Duration lived, long elections, List<List<Long>> mebibyte
 
     private String clocks() {
         return faster == 1
-                ? "Their clocks are the real ones."
-                : "**The hours are not real ones:** by libfaketime the nodes' clocks run " + faster
-                        + " times as fast, so they do all the heartbeats, checks and collections of that time, but each takes "
-                        + faster + " times as long to them, and a short pause of the machine begins an election.";
+                ? "The nodes ran in real time."
+                : "**The hours are not real time:** libfaketime ran the nodes' clocks " + faster
+                        + " times as fast. The nodes performed all heartbeats, checks and garbage collections of that period, but each appeared to take "
+                        + faster + " times as long, and a short pause of the host caused an election.";
     }
 
     private String row(int node, List<Integer> hours) {

@@ -107,13 +107,14 @@ public final class IdleBench {
             return String.format(
                     Locale.ROOT,
                     """
-            # What a cluster costs while nobody uses it
+            # CPU, memory and startup time of an idle cluster
 
-            `deploy/bench idle`. Three nodes as they are installed, on one machine with %d processors, %d s after their start; processor time \
-            is user and system time over %d s, in per cent of one processor. Ready is the time from the start of the program until it serves \
-            in its cluster, when one after the other is started again afterwards, %d times each and %d s apart: the median, lowest to highest. The load of the machine was %s at the end: what else it does makes each of these numbers greater.
+            Measured with `deploy/bench idle`: three nodes with the default configuration on one host with %d processors, %d s after they started.
+            CPU is the user and system time over %d s, as a percentage of one processor. Each node was then restarted %d times, %d s apart.
+            Startup is the median time until the node serves in its cluster, with the range in parentheses. The host's load average was %s at the end.
+            See the [method](../reference/benchmarks.md#method).
 
-            | | processor | at most | memory | at most | ready after | at most |
+            | Node | CPU | Target (maximum) | Memory | Target (maximum) | Startup | Target (maximum) |
             |---|---|---|---|---|---|---|
             %s""",
                     Runtime.getRuntime().availableProcessors(),

@@ -17,12 +17,12 @@ final class Holding implements Workload<TurnContender> {
 
     @Override
     public String title() {
-        return "memory of an allocation, beside its socket";
+        return "memory per allocation, excluding its socket";
     }
 
     @Override
     public String unit() {
-        return "kB that the process grows by";
+        return "kB of process growth";
     }
 
     /** A server of its own: what an earlier load has left behind would be filled first, and nothing be seen. */
@@ -58,12 +58,11 @@ final class Holding implements Workload<TurnContender> {
             OptionalLong usedAfter = server.bytesInUse();
             String note = String.format(
                     Locale.ROOT,
-                    "to %.0f MB%s",
+                    "%.0f MB in total%s",
                     sizeAfter / KILOBYTE / KILOBYTE,
                     server.pauses().isEmpty()
                             ? ""
-                            : String.format(
-                                    Locale.ROOT, "; after a collection by %.1f kB", each(sizeBefore, size(server))));
+                            : String.format(Locale.ROOT, "; growth after GC %.1f kB", each(sizeBefore, size(server))));
             Side used = usedBefore.isEmpty() || usedAfter.isEmpty()
                     ? null
                     : new Side("kB in use", each(usedBefore.getAsLong(), usedAfter.getAsLong()), aims());

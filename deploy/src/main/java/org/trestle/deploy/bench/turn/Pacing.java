@@ -22,7 +22,7 @@ final class Pacing implements Workload<TurnContender> {
 
     @Override
     public String title() {
-        return "delay that the relay adds at 20,000 packets/s, 160 bytes, 99 % of packets";
+        return "added latency (p99) at 20,000 packets/s, 160 bytes";
     }
 
     @Override
@@ -63,7 +63,7 @@ final class Pacing implements Workload<TurnContender> {
             double added = Math.max(0, with.micros(0.99) - without.micros(0.5));
             String note = String.format(
                     Locale.ROOT,
-                    "all: half %d, 99 %% %d, 99.9 %% %d; network alone: half %d, 99 %% %d; CPU %.1f µs/packet",
+                    "total: p50 %d, p99 %d, p99.9 %d; without a relay: p50 %d, p99 %d; CPU %.1f µs/packet",
                     with.micros(0.5),
                     with.micros(0.99),
                     with.micros(0.999),

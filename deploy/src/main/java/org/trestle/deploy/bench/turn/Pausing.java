@@ -25,7 +25,7 @@ final class Pausing implements Workload<TurnContender> {
 
     @Override
     public String title() {
-        return "longest pause for the collector at 50,000 packets/s, while clients come and go";
+        return "longest GC pause at 50,000 packets/s with client churn";
     }
 
     @Override
@@ -81,7 +81,7 @@ final class Pausing implements Workload<TurnContender> {
                     .orElse(0);
             String note = String.format(
                     Locale.ROOT,
-                    "%d pauses of the collector, of others the longest %.2f ms; %.1f million packets, %d clients",
+                    "%d GC pauses, longest other pause %.2f ms; %.1f million packets, %d clients",
                     during.stream().filter(Pauses.Pause::ofTheCollector).count(),
                     other,
                     packets / 1e6,

@@ -13,14 +13,14 @@ import org.trestle.deploy.bench.Workload;
 /** {@code deploy/bench turn}. */
 public final class TurnBench {
     private static final String NAME = "turn";
-    private static final String TITLE = "What TURN costs";
+    private static final String TITLE = "TURN benchmark: CPU, latency and memory";
 
-    // What the reader is told of how it was measured.
+    // The names of the measurement conditions that the page reports.
     private static final String MACHINE = "machine";
     private static final String JAVA = "java";
     private static final String SECONDS = "seconds";
 
-    // What this relay may need for a packet, in microseconds of a processor core.
+    // The targets for the CPU time per packet, in microseconds.
     private static final double SINGLE = 4.2;
     private static final double RUNS_OF_4 = 3.4;
     private static final double BURSTS = 1.2;
@@ -28,37 +28,19 @@ public final class TurnBench {
     private static final double TLS = 6.0;
 
     private static final String PREFACE = """
-            `deploy/bench turn` on %s, Java %s. %s, one server after the other and each \
-            started afresh; memory is measured once. The server has one processor core, the load the others; \
-            everything is loopback, where the sender pays for the receiver's network stack too. coturn has one relay \
-            thread and the same range of ports.
-
-            * **CPU for a packet**: %s s each, after 500,000 packets (at most 5 s, 20 s in the first of each kind) of warm-up. 50 allocations, each with a \
-            channel to a peer of its own; 256 packets on their way, 1,024 in bursts, and each that arrives lets the next \
-            one go. In bursts of 16 the network hands over the packets of a client as one, as cards do.
-            * **Delay**: 20,000 packets/s, one at a time, by a load that never sleeps. What 99 %% of the packets need at \
-            most, less the median of the same packets without a server.
-            * **Pause**: the longest that Java reports for its collector, which is told to look at everything each time \
-            when 2,000 clients have come and gone, while 50,000 packets/s pass.
-            * **Allocations**: challenge, signed request, socket; 50 µs are 20,000 a second on one core. \
-            coturn refuses an address for a second after its allocation has ended; its rate has the waiting in it, its CPU \
-            not.
-            * **Memory**: 5,000 allocations with a channel, in a process that was started for it and has served 500 at a time before. \
-            In use are the objects that a full collection leaves, and what the C library says of coturn's heap (when gdb is \
-            here to ask it). A process also grows by what is free again: of this relay by what its collector has not taken yet.
-
-            The last column is what this relay may need at most, and whether it keeps to it.""";
+            Measured with `deploy/bench turn` on %s, Java %s. %s, with %s s per packet workload. \
+            See the [method](../reference/benchmarks.md#turn).""";
 
     private static final String USAGE = """
             usage: deploy/bench turn [--rounds N] [--seconds N] [--alone] [--coturn PROGRAM]... [--only WORDS]... [--output DIR] [--redraw]
-              --rounds N        how often each server is measured (default 3)
-              --seconds N       how long each workload is measured (default 4)
-              --alone           only this relay and what is named by --coturn
-              --coturn PROGRAM  one more turnserver, such as a newer release; so does COTURN=PROGRAM in the environment.
-                                Measured without being named: Debian's, and one in /usr/local/bin or on the path
-              --only WORDS      only workloads with these words in their titles
-              --output DIR      where table and picture go (default docs/bench)
-              --redraw          measures nothing: table and picture anew from the figures in DIR/turn.tsv
+              --rounds N        number of measurements per server (default 3)
+              --seconds N       duration of each measurement (default 4)
+              --alone           measure only Trestle and the programs given with --coturn
+              --coturn PROGRAM  also measure this turnserver; the environment variable COTURN has the same effect.
+                                Debian's coturn and one in /usr/local/bin or on the PATH are measured by default
+              --only WORDS      run only the workloads whose titles contain these words
+              --output DIR      directory for the page and the chart (default docs/bench)
+              --redraw          regenerate the page and the chart from DIR/turn.tsv without measuring
             """;
 
     private TurnBench() {}
@@ -109,7 +91,7 @@ public final class TurnBench {
         System.out.println(results.table());
     }
 
-    /** Table and picture, and the figures that they are made of. */
+    /** Writes the page, the chart and the raw results. */
     static void write(Path directory, Results results) throws IOException {
         String preface = PREFACE.formatted(
                 results.fact(MACHINE),

@@ -80,7 +80,7 @@ final class ComparedTraffic implements Workload<XmppContender> {
                 sample.value(),
                 sample.note(),
                 new Side(
-                        "times the CPU of the same " + difference,
+                        "CPU relative to the same workload " + difference,
                         sample.value() / before.value(),
                         String.format(Locale.ROOT, "%.2f µs %s", before.value(), difference),
                         List.of(aim)));

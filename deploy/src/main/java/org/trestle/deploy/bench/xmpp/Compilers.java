@@ -11,8 +11,8 @@ final class Compilers {
     private static final double QUIET_SHARE = 0.03;
 
     /** For the reader of the figures. */
-    static final String METHOD = "between pairs and in a room it goes on until Java's compilers take less than "
-            + Math.round(100 * QUIET_SHARE) + " % (" + MOST_SECONDS + " s more at most)";
+    static final String METHOD = "Message workloads warm up until JIT compilation uses less than "
+            + Math.round(100 * QUIET_SHARE) + " % of the server's CPU time, for at most " + MOST_SECONDS + " s more.";
 
     private Compilers() {}
 

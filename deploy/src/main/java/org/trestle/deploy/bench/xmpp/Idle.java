@@ -63,7 +63,7 @@ final class Idle implements Workload<XmppContender> {
             long after = Cost.of(server.processes()).memoryBytes();
             streams.forEach(LoadStream::close);
             return new Sample(
-                    (after - before) / 1024.0 / count, String.format(Locale.ROOT, "%d MiB in all", after >> 20));
+                    (after - before) / 1024.0 / count, String.format(Locale.ROOT, "%d MiB in total", after >> 20));
         }
     }
 }

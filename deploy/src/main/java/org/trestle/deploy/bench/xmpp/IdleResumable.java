@@ -63,9 +63,9 @@ final class IdleResumable implements Workload<XmppContender> {
             double with = (after - before) / 1024.0 / count;
             return new Sample(
                     with,
-                    String.format(Locale.ROOT, "%d MiB in all", after >> 20),
+                    String.format(Locale.ROOT, "%d MiB in total", after >> 20),
                     new Side(
-                            "times the memory of the same without resumption",
+                            "memory relative to the same workload without resumption",
                             with / without,
                             String.format(Locale.ROOT, "%.2f KiB without resumption", without),
                             List.of(Aim.atMost(XmppBench.OURS_ON_THREE, AIM))));

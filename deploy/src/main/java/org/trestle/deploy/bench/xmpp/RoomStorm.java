@@ -21,7 +21,7 @@ final class RoomStorm implements Workload<XmppContender> {
 
     @Override
     public String title() {
-        return PEOPLE + " people enter a room in 10 s";
+        return PEOPLE + " users join a room in 10 s";
     }
 
     @Override
@@ -62,7 +62,7 @@ final class RoomStorm implements Workload<XmppContender> {
                     micros / PRESENCES,
                     String.format(
                             Locale.ROOT,
-                            "%,.0f ms in all, last presence after %.1f s; %d rehearsals",
+                            "%,.0f ms in total, last presence after %.1f s; %d warm-up runs",
                             micros / 1e3,
                             seconds,
                             rehearsals));

@@ -23,7 +23,7 @@ final class RoomTraffic implements Workload<XmppContender> {
 
     @Override
     public String title() {
-        return "a room of " + PEOPLE + " people";
+        return "a room of " + PEOPLE + " occupants";
     }
 
     @Override

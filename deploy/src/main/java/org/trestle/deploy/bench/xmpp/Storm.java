@@ -69,7 +69,7 @@ final class Storm implements Workload<XmppContender> {
                     millis / Friends.COUNT,
                     String.format(
                             Locale.ROOT,
-                            "%,.0f ms in all, last presence after %.1f s; %d rehearsals",
+                            "%,.0f ms in total, last presence after %.1f s; %d warm-up runs",
                             millis,
                             seconds,
                             rehearsals));

@@ -16,37 +16,28 @@ public final class XmppBench {
     static final String OURS_ON_TWO = "Trestle, two nodes";
     static final String OURS_ON_THREE = "Trestle, three nodes";
 
-    private static final String TITLE = "What XMPP costs: server CPU and memory";
+    private static final String TITLE = "XMPP benchmark: server CPU and memory";
 
-    // What the reader is told of how it was measured.
+    // The names of the measurement conditions that the page reports.
     private static final String SECONDS = "seconds";
     private static final String CORES = "cores";
     private static final String WARM_UP = "warm-up";
 
     private static final String PREFACE = """
-            `deploy/bench xmpp`. %s, one server after the other and each started afresh; %s s a workload, after 20 s of warm-up in the \
-            first and 5 s in the others%s. \
-            50 pairs, a window of 10 messages, 64 bytes each. Load and server share %s cores, \
-            so the rates are those of both together. Prosody and ejabberd are Debian's packages with their usual modules \
-            and without limits on rates. Memory is what is resident, measured once. On two nodes the senders are on one \
-            and the receivers on the other, and the cost is that of both. When everybody logs in at once, all fetch their \
-            rosters and send presence; what is counted ends when each has seen the presence of all contacts, and comes \
-            after rehearsals, which go on until they get no cheaper (60 s at most). In a room one talks, with ten messages under way, after two minutes of warm-up; who enters is told of everybody, and \
-            everybody of him, which is rehearsed too; on three nodes the people are spread over them. An empty cell: not meant to be \
-            measured. The last column says what this server should need at most.""";
+            Measured with `deploy/bench xmpp`. %s, with %s s per workload. The load generator and the servers share %s cores.%s \
+            See the [method](../reference/benchmarks.md#xmpp).""";
 
     private static final String USAGE = """
             usage: deploy/bench xmpp [OPTION]...
-              --rounds N    how often each server is measured (default 3)
-              --seconds N   how long each workload is measured (default 4)
-              --alone       only this server, without Prosody and ejabberd
-              --two-nodes   two nodes of this server (senders on one, receivers on the other) with all kinds of traffic and
-                            logins, not only from client to client
-              --name NAME   of the files that are written (default xmpp)
-              --only WORDS  only workloads with these words in their titles
-              --server NAME  only the server of this name, as the table has it
-              --output DIR  where table and picture go (default docs/bench)
-              --redraw      measures nothing: table and picture anew from the figures in DIR/NAME.tsv
+              --rounds N     number of measurements per server (default 3)
+              --seconds N    duration of each measurement (default 4)
+              --alone        measure only Trestle, without Prosody and ejabberd
+              --two-nodes    run all traffic and login workloads on two nodes too, not only client-to-client traffic
+              --name NAME    base name of the output files (default xmpp)
+              --only WORDS   run only the workloads whose titles contain these words
+              --server NAME  measure only the server with this name in the table
+              --output DIR   directory for the page and the chart (default docs/bench)
+              --redraw       regenerate the page and the chart from DIR/NAME.tsv without measuring
             """;
 
     private XmppBench() {}
@@ -103,12 +94,12 @@ public final class XmppBench {
         System.out.println(results.table());
     }
 
-    /** Table and picture, and the figures that they are made of. */
+    /** Writes the page, the chart and the raw results. */
     static void write(Path directory, String name, Results results) throws IOException {
-        // Figures keep the method by which they were measured, whatever this program does by now.
-        String warmUp = results.noted(WARM_UP) ? "; " + results.fact(WARM_UP) : "";
+        // The warm-up rule is stored with the results, so a redrawn page reports the rule that applied to them.
+        String warmUp = results.noted(WARM_UP) ? " " + results.fact(WARM_UP) : "";
         String preface = PREFACE.formatted(
-                Results.asWords(results.rounds(), true), results.fact(SECONDS), warmUp, results.fact(CORES));
+                Results.asWords(results.rounds(), true), results.fact(SECONDS), results.fact(CORES), warmUp);
         Rounds.write(directory, name, TITLE, preface, results);
     }
 

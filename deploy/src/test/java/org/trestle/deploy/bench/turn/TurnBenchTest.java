@@ -21,7 +21,7 @@ final class TurnBenchTest {
             assertEquals(
                     Files.readString(DOCS.resolve(file)),
                     Files.readString(directory.resolve(file)),
-                    file + " is another: deploy/bench turn --redraw");
+                    file + " is stale; run: deploy/bench turn --redraw");
         }
         DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()

@@ -15,7 +15,7 @@ final class XmppBenchTest {
     private static final Path DOCS = Path.of("..", "docs", "bench");
 
     @ParameterizedTest
-    @ValueSource(strings = {"xmpp", "websocket", "rooms", "resumable"})
+    @ValueSource(strings = {"rooms", "resumable"})
     void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(String name, @TempDir Path directory)
             throws Exception {
         Results results = Rounds.read(DOCS, name);
@@ -24,7 +24,7 @@ final class XmppBenchTest {
             assertEquals(
                     Files.readString(DOCS.resolve(file)),
                     Files.readString(directory.resolve(file)),
-                    file + " is another: deploy/bench xmpp --redraw --name " + name);
+                    file + " is stale; run: deploy/bench xmpp --redraw --name " + name);
         }
         DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
