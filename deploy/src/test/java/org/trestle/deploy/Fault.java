@@ -24,7 +24,7 @@ enum Fault {
             scene.cluster.node(node).start();
         }
     },
-    STOP("stands still (`SIGSTOP`), and goes on", false) {
+    STOP("is paused (`SIGSTOP`), and then continues", false) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.cluster.node(node).freeze();
@@ -35,20 +35,20 @@ enum Fault {
             scene.cluster.node(node).thaw();
         }
     },
-    CUT("and the others do not hear each other; its clients hear it", true) {
+    CUT("is partitioned from the other nodes, but not from its clients", true) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "ip saddr " + scene.others(node));
             scene.network.drop(node, false, "ip daddr " + scene.others(node));
         }
     },
-    DEAF("does not hear the others, which hear it", true) {
+    DEAF("can send to the other nodes, but not receive from them", true) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "ip saddr " + scene.others(node));
         }
     },
-    MUTE("is not heard by the others, which it hears", true) {
+    MUTE("can receive from the other nodes, but not send to them", true) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, false, "ip daddr " + scene.others(node));
@@ -60,7 +60,7 @@ enum Fault {
             return lease + lease / 8 + 2 * 3 * lease / 20;
         }
     },
-    SPLIT("and another one do not hear each other", false) {
+    SPLIT("is partitioned from one other node", false) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             String other = scene.network.address(node % 3 + 1);
@@ -68,7 +68,7 @@ enum Fault {
             scene.network.drop(node, false, "ip daddr " + other);
         }
     },
-    UNPLUG("is not connected to anybody", true) {
+    UNPLUG("is disconnected from all nodes and clients", true) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.cable(node, false);
@@ -79,14 +79,14 @@ enum Fault {
             scene.network.cable(node, true);
         }
     },
-    LOSS("loses a fifth of all packets, both ways", false) {
+    LOSS("loses a fifth of all packets in both directions", false) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "numgen random mod 100 < 20");
             scene.network.drop(node, false, "numgen random mod 100 < 20");
         }
     },
-    DELAY("is behind a line of 400 kbit/s, where packets wait up to 0.8 s", false) {
+    DELAY("is behind a link of 400 kbit/s that queues packets for up to 0.8 s", false) {
         @Override
         void begin(Scene scene, int node) throws IOException, InterruptedException {
             scene.network.slow(node, 400, LAG_MILLIS);
@@ -113,7 +113,7 @@ enum Fault {
             scene.time.add(0);
         }
     },
-    DISK("has no space left on its disk: it ends, gets space, and is started", false) {
+    DISK("runs out of disk space and stops; space is freed, and it is started again", false) {
         @Override
         int node(Random random) {
             return Scene.DISK;
