@@ -5,10 +5,12 @@ import java.util.Collection;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
 
 /** The namespaces of XEP-0045, and builders for the elements that a room adds to stanzas. */
 final class Muc {
@@ -21,6 +23,13 @@ final class Muc {
     static final String DELAY = "urn:xmpp:delay";
 
     private Muc() {}
+
+    /** Returns whether a message changes the subject: it has a subject, but no body or thread (XEP-0045 8.1). */
+    static boolean isSubject(Message message) {
+        return message.child("subject", Namespaces.CLIENT) != null
+                && message.child("body", Namespaces.CLIENT) == null
+                && message.child("thread", Namespaces.CLIENT) == null;
+    }
 
     /** Returns the content of a stanza to a room without the elements that only the room may add. */
     static byte[] cleaned(Stanza stanza) {

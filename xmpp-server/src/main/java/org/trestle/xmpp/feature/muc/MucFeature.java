@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature.muc;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
@@ -65,20 +66,10 @@ public final class MucFeature implements Feature {
                 new RoomBacklog(site.registry()));
         RoomNames names = new RoomNames(cluster.tables());
         RoomEntry entry = new RoomEntry(book, names);
-        rooms = new Rooms(writer, book, entry, timers);
-        RoomPowers powers = new RoomPowers(book, names);
-        Registration registration = new Registration(book, names, powers);
-        RoomRequests requests = new RoomRequests(
-                book,
-                work,
-                new JoinScheduler(book, deliveries, timers, context.site().registry()),
-                entry,
-                new RoomTalk(book, switchboard),
-                new RoomForms(new VoiceRequests(powers), registration),
-                new RoomQueries(
-                        book, work, powers, new RoomOwner(book, entry, powers), names, registration, switchboard),
-                switchboard,
-                timers);
+        List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
+        rooms = new Rooms(writer, book, entry, extensions, timers);
+        JoinScheduler joins = new JoinScheduler(book, deliveries, timers, site.registry());
+        RoomRequests requests = new RoomRequests(book, extensions, work, joins, entry, names, switchboard, timers);
         context.serve(new DomainService() {
             @Override
             public boolean serves(String domain) {

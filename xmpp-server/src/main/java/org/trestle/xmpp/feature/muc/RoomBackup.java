@@ -44,7 +44,7 @@ public final class RoomBackup {
         return table.equals(ROOMS)
                 || table.equals(RoomBook.EVENTS)
                 || table.equals(RoomBook.OCCUPANTS)
-                || table.startsWith(Rooms.BELONGINGS);
+                || table.startsWith(RoomBook.TABLE_PREFIX);
     }
 
     /** Returns the rows of a room table that belong in a backup. */

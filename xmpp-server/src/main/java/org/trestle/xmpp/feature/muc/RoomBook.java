@@ -35,6 +35,9 @@ final class RoomBook {
     static final String OCCUPANTS = "room-occupants";
     static final String EVENTS = "room-events";
 
+    /** The name prefix of the further tables whose rows belong to a room and are deleted with it. */
+    static final String TABLE_PREFIX = "of-room.";
+
     /** The key suffix of the row for transient events, which are not stored in the history. */
     static final String PASSING = "-";
 
@@ -45,7 +48,6 @@ final class RoomBook {
     private final ReentrantLock reading = new ReentrantLock();
 
     private final List<RoomListener> listeners = new CopyOnWriteArrayList<>();
-    private final List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
     private volatile Function<String, @Nullable RoomRules> rules = domain -> null;
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
@@ -119,10 +121,7 @@ final class RoomBook {
     }
 
     static boolean holdsRooms(String table) {
-        return table.equals(EVENTS)
-                || table.equals(OCCUPANTS)
-                || table.equals(ROOMS)
-                || table.startsWith(Rooms.BELONGINGS);
+        return table.equals(EVENTS) || table.equals(OCCUPANTS) || table.equals(ROOMS) || table.startsWith(TABLE_PREFIX);
     }
 
     /**
@@ -256,14 +255,6 @@ final class RoomBook {
         listeners.forEach(event);
     }
 
-    void extend(RoomExtension extension) {
-        extensions.add(extension);
-    }
-
-    List<RoomExtension> extensions() {
-        return extensions;
-    }
-
     Unsaid unsaid() {
         return unsaid;
     }
@@ -287,7 +278,7 @@ final class RoomBook {
         change.put(ROOMS, live.address().toString(), room.encode(), room.version());
     }
 
-    /** Ends a room. {@link RoomCleanup} removes those of its rows that do not fit into this change. */
+    /** Ends a room. {@code RoomCleanup} removes those of its rows that do not fit into this change. */
     void delete(Change.Builder change, LiveRoom live, Room room) {
         String address = live.address().toString();
         change.delete(ROOMS, address, room.version());

@@ -22,9 +22,11 @@ import org.trestle.xmpp.xml.Element;
  */
 final class RoomLetters {
     private final RoomBook book;
+    private final List<RoomExtension> extensions;
 
-    RoomLetters(RoomBook book) {
+    RoomLetters(RoomBook book, List<RoomExtension> extensions) {
         this.book = book;
+        this.extensions = extensions;
     }
 
     /**
@@ -86,7 +88,7 @@ final class RoomLetters {
             x.child("password", password);
         }
         List<Element> content = new ArrayList<>(List.of(x.build()));
-        book.extensions().forEach(each -> content.addAll(each.invitation(live.address(), invite, password)));
+        extensions.forEach(each -> content.addAll(each.invitation(live.address(), invite, password)));
         return Message.of(Message.Type.NORMAL, live.address(), to, content.toArray(Element[]::new));
     }
 

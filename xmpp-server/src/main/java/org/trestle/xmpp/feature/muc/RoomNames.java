@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * nickname (XEP-0045 7.12).
  */
 final class RoomNames {
-    static final String TABLE = Rooms.BELONGINGS + "names";
+    static final String TABLE = RoomBook.TABLE_PREFIX + "names";
 
     /** Invisible characters that Unicode classifies as letters, marks or symbols. */
     private static final BitSet INVISIBLE = invisible();

@@ -18,9 +18,9 @@ final class RoomOwner {
     private final RoomEntry entry;
     private final RoomPowers powers;
 
-    RoomOwner(RoomBook book, RoomEntry entry, RoomPowers powers) {
+    RoomOwner(RoomBook book, RoomLetters letters, RoomEntry entry, RoomPowers powers) {
         this.book = book;
-        this.letters = new RoomLetters(book);
+        this.letters = letters;
         this.entry = entry;
         this.powers = powers;
     }

@@ -26,9 +26,9 @@ final class RoomPowers {
     private final RoomLetters letters;
     private final RoomNames names;
 
-    RoomPowers(RoomBook book, RoomNames names) {
+    RoomPowers(RoomBook book, RoomLetters letters, RoomNames names) {
         this.book = book;
-        this.letters = new RoomLetters(book);
+        this.letters = letters;
         this.names = names;
     }
 

@@ -23,6 +23,7 @@ final class RoomQueries {
     private static final String PING = "urn:xmpp:ping";
 
     private final RoomBook book;
+    private final List<RoomExtension> extensions;
     private final RoomWork work;
     private final RoomPowers powers;
     private final RoomOwner owner;
@@ -32,6 +33,7 @@ final class RoomQueries {
 
     RoomQueries(
             RoomBook book,
+            List<RoomExtension> extensions,
             RoomWork work,
             RoomPowers powers,
             RoomOwner owner,
@@ -39,6 +41,7 @@ final class RoomQueries {
             Registration registration,
             Switchboard switchboard) {
         this.book = book;
+        this.extensions = extensions;
         this.work = work;
         this.powers = powers;
         this.owner = owner;
@@ -68,7 +71,7 @@ final class RoomQueries {
 
     private void ofService(Iq iq, Element request, DomainJid to, Endpoint sender) throws Refused {
         if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.INFO)) {
-            answer(iq, sender, RoomInfo.service(book.rules(to.domain()).features(), book.extensions()));
+            answer(iq, sender, RoomInfo.service(book.rules(to.domain()).features(), extensions));
         } else if (iq.type() == Iq.Type.GET && request.is("query", RoomInfo.ITEMS)) {
             answer(iq, sender, RoomInfo.rooms(book.all(), to.domain(), request));
         } else if (request.is("ping", PING)) {
@@ -91,7 +94,7 @@ final class RoomQueries {
                     iq,
                     sender,
                     node == null || node.isEmpty()
-                            ? RoomInfo.room(live, book.rules(live), book.extensions())
+                            ? RoomInfo.room(live, book.rules(live), extensions)
                             : RoomInfo.node(node, names.of(live.address(), asker)));
         } else if (get && request.is("query", RoomInfo.ITEMS)) {
             answer(iq, sender, RoomInfo.occupants(live, book.rules(live), sender.id()));
@@ -140,7 +143,7 @@ final class RoomQueries {
     }
 
     private RoomExtension extension(Iq iq, Element request) throws Refused {
-        return book.extensions().stream()
+        return extensions.stream()
                 .filter(each -> each.wants(iq.type(), request))
                 .findFirst()
                 .orElseThrow(() -> new Refused(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
@@ -149,7 +152,7 @@ final class RoomQueries {
     private boolean isConfirmed(Iq iq) {
         return iq.isRequest()
                 && iq.children().size() == 1
-                && book.extensions().stream()
+                && extensions.stream()
                         .anyMatch(each -> each.confirms(iq.children().get(0)));
     }
 

@@ -16,7 +16,7 @@ import org.trestle.xmpp.xml.Element;
 
 /**
  * Removes the rows of a room in batches that fit into one log entry. The room ends with the first batch, which deletes its
- * own row. Whatever remains belongs to no room, and {@link RoomCleanup} continues with it.
+ * own row. Whatever remains belongs to no room, and {@code RoomCleanup} continues with it.
  */
 final class RoomRemoval {
     // Together with one oversized occupant and the event that ends the room, these stay below the size of a command.
@@ -36,12 +36,12 @@ final class RoomRemoval {
         return notice.build();
     }
 
-    /** Returns the history and the {@link Rooms#BELONGINGS} of a room. */
+    /** Returns the history and the {@link RoomBook#TABLE_PREFIX} of a room. */
     static List<Row> dependentRows(Tables tables, String room) {
         List<Row> rows = new ArrayList<>(tables.rows(RoomBook.EVENTS, room + "/"));
         rows.removeIf(row -> RoomBook.isPassing(row.key()));
         for (String table : tables.names()) {
-            if (table.startsWith(Rooms.BELONGINGS)) {
+            if (table.startsWith(RoomBook.TABLE_PREFIX)) {
                 rows.addAll(rows(tables, table, room));
             }
         }

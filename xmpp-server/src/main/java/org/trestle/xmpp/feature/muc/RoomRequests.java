@@ -41,6 +41,7 @@ final class RoomRequests {
             Condition.JID_MALFORMED);
 
     private final RoomBook book;
+    private final List<RoomExtension> extensions;
     private final RoomWork work;
     private final JoinScheduler joins;
     private final RoomEntry entry;
@@ -50,23 +51,29 @@ final class RoomRequests {
     private final Switchboard switchboard;
     private final Timers timers;
 
+    /** @param extensions a thread-safe list to which features may still add */
     RoomRequests(
             RoomBook book,
+            List<RoomExtension> extensions,
             RoomWork work,
             JoinScheduler joins,
             RoomEntry entry,
-            RoomTalk talk,
-            RoomForms forms,
-            RoomQueries queries,
+            RoomNames names,
             Switchboard switchboard,
             Timers timers) {
+        RoomLetters notices = new RoomLetters(book, extensions);
+        RoomPowers adminHandler = new RoomPowers(book, notices, names);
+        RoomOwner ownerHandler = new RoomOwner(book, notices, entry, adminHandler);
+        Registration registration = new Registration(book, names, adminHandler);
         this.book = book;
+        this.extensions = extensions;
         this.work = work;
         this.joins = joins;
         this.entry = entry;
-        this.talk = talk;
-        this.forms = forms;
-        this.queries = queries;
+        this.talk = new RoomTalk(book, notices, switchboard);
+        this.forms = new RoomForms(new VoiceRequests(adminHandler), registration);
+        this.queries =
+                new RoomQueries(book, extensions, work, adminHandler, ownerHandler, names, registration, switchboard);
         this.switchboard = switchboard;
         this.timers = timers;
     }
@@ -189,7 +196,7 @@ final class RoomRequests {
     }
 
     private void message(Message message, Jid to, Endpoint sender) throws Refused {
-        for (RoomExtension each : book.extensions()) {
+        for (RoomExtension each : extensions) {
             each.screen(message);
         }
         if (message.isError()) {
@@ -246,7 +253,7 @@ final class RoomRequests {
                         ? null
                         : talk.toAll(live, whole, sender.id(), number, now());
             };
-            if (RoomTalk.isSubject(message)) {
+            if (Muc.isSubject(message)) {
                 work.change(message, sender, said, () -> {});
             } else {
                 work.say(message, sender, book.at(room).isCrowd(), said);

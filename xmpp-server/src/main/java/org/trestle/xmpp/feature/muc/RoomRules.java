@@ -39,7 +39,7 @@ public interface RoomRules {
         return null;
     }
 
-    /** Adds further writes, to the {@link Rooms#BELONGINGS} tables, to the change that creates a room. */
+    /** Adds further writes, to the {@code of-room.*} tables, to the change that creates a room. */
     default void founded(Change.Builder change, BareJid room, long now) {}
 
     /** Returns the initial subject of a new room, or null if there is none. */

@@ -24,9 +24,9 @@ final class RoomTalk {
     private final RoomLetters letters;
     private final Switchboard switchboard;
 
-    RoomTalk(RoomBook book, Switchboard switchboard) {
+    RoomTalk(RoomBook book, RoomLetters letters, Switchboard switchboard) {
         this.book = book;
-        this.letters = new RoomLetters(book);
+        this.letters = letters;
         this.switchboard = switchboard;
     }
 
@@ -59,7 +59,7 @@ final class RoomTalk {
                 now);
         Change.Builder change = Change.of();
         Origin origin = new Origin("", "", number);
-        if (isSubject(message)) {
+        if (Muc.isSubject(message)) {
             Refused.when(
                     sender.role() != Role.MODERATOR && !room.config().subjects(),
                     Condition.FORBIDDEN,
@@ -91,13 +91,6 @@ final class RoomTalk {
                 && (content.hasChild("body", Namespaces.CLIENT)
                         || content.hasChild("encryption", "urn:xmpp:eme:0")
                         || content.hasChild("store", HINTS));
-    }
-
-    /** Returns whether a message changes the subject: it has a subject, but no body or thread (XEP-0045 8.1). */
-    static boolean isSubject(Message message) {
-        return message.child("subject", Namespaces.CLIENT) != null
-                && message.child("body", Namespaces.CLIENT) == null
-                && message.child("thread", Namespaces.CLIENT) == null;
     }
 
     /** Forwards a private message to an occupant, marked as coming through the room. */

@@ -18,7 +18,7 @@ import org.trestle.xmpp.session.PeerPriorities;
  */
 final class RoomTariff {
     /** The key is a room and the value the bare JID that is charged for it. Granting ownership does not move the charge. */
-    static final String CREATORS = Rooms.BELONGINGS + "creator";
+    static final String CREATORS = RoomBook.TABLE_PREFIX + "creator";
 
     /** A larger event row is replaced by an empty one as soon as it has been delivered. */
     static final int MAX_STORED_EVENT_BYTES = 1 << 10;

@@ -119,7 +119,7 @@ final class RoomVoice {
                         : null;
         delivery.author(who);
         delivery.all(live, line, When.SOON);
-        if (rules.areMeetings() && RoomTalk.isSubject(message)) {
+        if (rules.areMeetings() && Muc.isSubject(message)) {
             book.listeners(each -> each.retitled(live.address()));
         }
     }

@@ -25,7 +25,7 @@ public final class Rooms {
      * The name prefix of tables whose rows belong to a room. A key is the room JID, optionally followed by a slash and
      * a suffix. The rows are deleted together with the room.
      */
-    public static final String BELONGINGS = "of-room.";
+    public static final String BELONGINGS = RoomBook.TABLE_PREFIX;
 
     private static final int ATTEMPTS = 20;
 
@@ -41,12 +41,14 @@ public final class Rooms {
     private final RoomWriter writer;
     private final RoomBook book;
     private final RoomEntry entry;
+    private final List<RoomExtension> extensions;
     private final Timers timers;
 
-    Rooms(RoomWriter writer, RoomBook book, RoomEntry entry, Timers timers) {
+    Rooms(RoomWriter writer, RoomBook book, RoomEntry entry, List<RoomExtension> extensions, Timers timers) {
         this.writer = writer;
         this.book = book;
         this.entry = entry;
+        this.extensions = extensions;
         this.timers = timers;
     }
 
@@ -63,7 +65,7 @@ public final class Rooms {
     }
 
     public void extend(RoomExtension extension) {
-        book.extend(extension);
+        extensions.add(extension);
     }
 
     // Queries.
@@ -98,9 +100,7 @@ public final class Rooms {
 
     /** Whether a room treats this message as a request to change its subject (XEP-0045 8.1). */
     public static boolean isSubjectChange(Message message) {
-        return message.type() == Message.Type.GROUPCHAT
-                && message.to() instanceof BareJid
-                && RoomTalk.isSubject(message);
+        return message.type() == Message.Type.GROUPCHAT && message.to() instanceof BareJid && Muc.isSubject(message);
     }
 
     /** Returns whether non-members must be admitted before they can join. */

@@ -9,6 +9,7 @@ import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.ByteFormat;
@@ -39,12 +40,12 @@ final class RoomBookTest {
     }
 
     @Test
-    void whatWasDecidedBeforeABanDoesNotUndoIt() throws Refused {
+    void whatWasDecidedBeforeABanDoesNotUndoIt() {
         book.follow((live, row) -> {});
         Room founded = new Room(RoomConfig.DEFAULT, Privacy.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
         assertTrue(applied(change -> book.put(change, book.at(ROOM), founded)));
         LiveRoom live = book.at(ROOM);
-        Room read = RoomEntry.room(live);
+        Room read = Objects.requireNonNull(live.room());
         assertTrue(applied(change -> book.put(change, live, read.with("eve@trestle.test", Affiliation.OUTCAST))));
 
         assertFalse(applied(change -> book.put(change, live, read.with(RoomConfig.MEETING))));
