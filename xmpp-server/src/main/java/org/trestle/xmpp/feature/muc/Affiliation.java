@@ -25,11 +25,11 @@ public enum Affiliation {
     }
 
     /** Returns the role that a user with this affiliation gets on joining (XEP-0045 5.1.2). */
-    Role entersAs(boolean moderated) {
+    public Role entersAs(boolean moderated) {
         return atLeast(ADMIN) ? Role.MODERATOR : this == MEMBER || !moderated ? Role.PARTICIPANT : Role.VISITOR;
     }
 
-    static @Nullable Affiliation of(@Nullable String word) {
+    public static @Nullable Affiliation of(@Nullable String word) {
         for (Affiliation each : values()) {
             if (each.word.equals(word)) {
                 return each;

@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.Payload;
  * Caches the presence payload of each occupant of a room, because every join sends the presence of all occupants to the
  * new one. Used only on the thread that applies the log.
  */
-final class Faces {
+public final class Faces {
 
     /**
      * The presence of one occupant. It is valid until the occupant's row or affiliation changes.
@@ -20,14 +20,14 @@ final class Faces {
      * @param from the occupant JID
      * @param named the payload for recipients who may see the real JID
      */
-    record Face(Occupant who, Affiliation affiliation, FullJid from, Payload named, Payload unnamed) {}
+    public record Face(Occupant who, Affiliation affiliation, FullJid from, Payload named, Payload unnamed) {}
 
     private static final int MAX_CACHED_PRESENCE_BYTES = 4 << 10;
 
     /** No budget counts this cache, so the garbage collector may discard it when memory is short. */
     private SoftReference<@Nullable Map<String, Face>> cache = new SoftReference<>(null);
 
-    Face of(Occupant who, Affiliation affiliation, Function<Occupant, Face> make) {
+    public Face of(Occupant who, Affiliation affiliation, Function<Occupant, Face> make) {
         Map<String, Face> bySession = cache.get();
         if (bySession == null) {
             bySession = new HashMap<>();

@@ -15,11 +15,11 @@ import org.trestle.xmpp.xml.Element;
  * @param chars the maximum number of characters, counting complete stanzas
  * @param since the earliest time, in milliseconds since the epoch
  */
-record HistoryRequest(int stanzas, int chars, long since) {
+public record HistoryRequest(int stanzas, int chars, long since) {
     static final HistoryRequest ALL = new HistoryRequest(Integer.MAX_VALUE, Integer.MAX_VALUE, 0);
 
     /** Parses the request from {@code x}, the MUC element of the join presence. */
-    static HistoryRequest of(@Nullable Element x, long now) {
+    public static HistoryRequest of(@Nullable Element x, long now) {
         Element history = x == null ? null : x.child("history", Muc.NAMESPACE);
         if (history == null) {
             return ALL;

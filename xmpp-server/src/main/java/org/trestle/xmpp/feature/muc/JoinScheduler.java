@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * Decides when a join is attempted: after {@link JoinAdmission} has admitted it and, in a large room, together with
  * other joins.
  */
-final class JoinScheduler {
+public final class JoinScheduler {
     /**
      * All nodes commit the joins of a large room at the same instants, because each log entry wakes every node several
      * times.
@@ -38,7 +38,7 @@ final class JoinScheduler {
     private final JoinAdmission admission;
 
     /** @param deliveries the queues through which rooms' stanzas reach the event loops */
-    JoinScheduler(RoomBook book, RoomPace deliveries, Timers timers, MeterRegistry registry) {
+    public JoinScheduler(RoomBook book, RoomPace deliveries, Timers timers, MeterRegistry registry) {
         this.book = book;
         this.deliveries = deliveries;
         this.timers = timers;

@@ -16,16 +16,16 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Said;
  * @param open whether the room was non-anonymous when the message was sent
  * @param tombstone the tombstone of the message that this one retracts
  */
-record Kept(
+public record Kept(
         Said said, String sender, boolean open, @Nullable Tombstone tombstone) {
     /**
      * The remains of a retracted message and its log index. A tombstone has no row of its own, because a newly written
      * row is broadcast to all occupants and sorts as the newest message.
      */
-    record Tombstone(long version, String id, Kept left) {}
+    public record Tombstone(long version, String id, Kept left) {}
 
     /** Returns the same message with different content. */
-    Kept with(byte[] content) {
+    public Kept with(byte[] content) {
         return new Kept(
                 new Said(said.nick(), said.session(), said.occupant(), said.id(), "", content, said.at()),
                 sender,
@@ -33,12 +33,12 @@ record Kept(
                 null);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         return encode(Origin.NONE);
     }
 
     /** Encodes the entry so that {@link Happened} can also decode it. */
-    byte[] encode(Origin origin) {
+    public byte[] encode(Origin origin) {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(said), out);
             out.writeUTF(sender);
@@ -53,7 +53,7 @@ record Kept(
         });
     }
 
-    static Kept decode(byte[] row) {
+    public static Kept decode(byte[] row) {
         return RoomEvent.FORMAT.read(row, in -> {
             Said said = (Said) RoomEvent.readAll(in).get(0);
             if (in.available() == 0) {

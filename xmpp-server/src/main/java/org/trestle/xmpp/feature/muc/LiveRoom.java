@@ -17,7 +17,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
 /** This node's in-memory view of a room. Written on the thread that applies the log; any thread may read it. */
-final class LiveRoom {
+public final class LiveRoom {
     private static final int CROWD = 50;
     private static final int MOST_EXPELLED = 128;
 
@@ -51,45 +51,44 @@ final class LiveRoom {
     private final Faces faces = new Faces();
     private final Map<String, Lately> lately = new ConcurrentHashMap<>(2);
 
-    LiveRoom(BareJid address) {
+    public LiveRoom(BareJid address) {
         this.address = address;
     }
 
-    void expel(String session) {
+    public void expel(String session) {
         if (expelled.size() >= MOST_EXPELLED) {
             expelled.clear();
         }
         expelled.add(session);
     }
 
-    void admit(String session) {
+    public void admit(String session) {
         expelled.remove(session);
     }
 
     /** Forgets the expelled sessions that cannot send anything through this node. */
-    void retainExpelled(Predicate<String> known) {
+    public void retainExpelled(Predicate<String> known) {
         expelled.removeIf(known.negate());
     }
 
     /** Returns the {@code destroy} element for the occupants that have not yet been removed from a destroyed room. */
-    @Nullable
-    String destroyNotice() {
+    public @Nullable String destroyNotice() {
         return room == null ? destroyNotice : null;
     }
 
-    void destroyNotice(String xml) {
+    public void destroyNotice(String xml) {
         destroyNotice = xml;
     }
 
-    boolean hasExpelled(String session) {
+    public boolean hasExpelled(String session) {
         return expelled.contains(session);
     }
 
-    BareJid address() {
+    public BareJid address() {
         return address;
     }
 
-    FullJid of(String nick) {
+    public FullJid of(String nick) {
         return address.withResource(nick);
     }
 
@@ -97,7 +96,7 @@ final class LiveRoom {
      * Returns the sender's {@linkplain Room#idOf occupant ID}. The last result is cached, because consecutive messages
      * often have the same sender.
      */
-    String idOfSpeaker(Room known, Jid who) {
+    public String idOfSpeaker(Room known, Jid who) {
         Speaker last = speaker;
         if (last == null || !last.jid.equals(who) || !last.salt.equals(known.salt())) {
             last = new Speaker(known.salt(), who, known.idOf(who));
@@ -107,12 +106,11 @@ final class LiveRoom {
     }
 
     /** Returns null if the room does not exist. */
-    @Nullable
-    Room room() {
+    public @Nullable Room room() {
         return room;
     }
 
-    void room(@Nullable Room now) {
+    public void room(@Nullable Room now) {
         Room before = room;
         room = now;
         if (before != null && now != null && !before.privacy().equals(now.privacy())) {
@@ -123,7 +121,7 @@ final class LiveRoom {
     }
 
     /** Returns whether the occupant's presence is broadcast to the other occupants. */
-    boolean shows(Occupant who) {
+    public boolean shows(Occupant who) {
         Room known = room;
         return known == null || known.privacy().shows(who.role());
     }
@@ -135,7 +133,7 @@ final class LiveRoom {
     }
 
     /** Returns the nicknames with a pending visibility change, in the same order on every node. */
-    List<String> turned() {
+    public List<String> turned() {
         return turned.isEmpty() ? List.of() : turned.stream().sorted().toList();
     }
 
@@ -143,16 +141,16 @@ final class LiveRoom {
      * Clears the pending visibility change of a nickname, because its presence is about to be broadcast. Returns
      * whether there was one.
      */
-    boolean takeTurned(String nick) {
+    public boolean takeTurned(String nick) {
         return turned.remove(nick);
     }
 
-    Faces faces() {
+    public Faces faces() {
         return faces;
     }
 
     /** Returns all sessions, in the order in which they joined. */
-    Collection<Occupant> occupants() {
+    public Collection<Occupant> occupants() {
         return people.byPlace.values();
     }
 
@@ -160,32 +158,30 @@ final class LiveRoom {
      * Returns whether the room is large enough that events which happen at about the same time are delivered in one
      * batch.
      */
-    boolean isCrowd() {
+    public boolean isCrowd() {
         return people.byPlace.size() >= CROWD;
     }
 
     /** Returns the primary session of each nickname, which is the one that other occupants see. */
-    List<Occupant> names() {
+    public List<Occupant> names() {
         return occupants().stream().filter(Occupant::first).toList();
     }
 
     /** Returns all sessions that share the nickname. */
-    List<Occupant> sessions(String nick) {
+    public List<Occupant> sessions(String nick) {
         return occupants().stream().filter(each -> each.nick().equals(nick)).toList();
     }
 
     /** Returns the primary session of the nickname. */
-    @Nullable
-    Occupant called(String nick) {
+    public @Nullable Occupant called(String nick) {
         return people.byPlace.get(nick);
     }
 
-    @Nullable
-    Occupant with(String session) {
+    public @Nullable Occupant with(String session) {
         return people.bySession.get(session);
     }
 
-    void put(Occupant occupant) {
+    public void put(Occupant occupant) {
         Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
         Occupant before = byPlace.put(occupant.place(), occupant);
         if (before != null) {
@@ -197,7 +193,7 @@ final class LiveRoom {
         people(byPlace);
     }
 
-    void remove(String place) {
+    public void remove(String place) {
         Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
         Occupant gone = byPlace.remove(place);
         if (gone != null) {
@@ -217,45 +213,45 @@ final class LiveRoom {
      * Records a message in log order. Returns false if it is a duplicate, which can happen after its session has
      * resumed on another node.
      */
-    boolean said(Said said, int number) {
+    public boolean said(Said said, int number) {
         return !people.bySession.containsKey(said.session())
                 || lately.computeIfAbsent(said.session(), who -> new Lately()).isNew(number, said.id(), said.content());
     }
 
     /** Records that an occupant's session has resumed on another node. */
-    void moves(String session) {
+    public void moves(String session) {
         lately.computeIfAbsent(session, who -> new Lately()).moves();
     }
 
     /** The sequence number of the session's last message in this room; 0 if none is known. */
-    int lastNumber(String session) {
+    public int lastNumber(String session) {
         Lately known = lately.get(session);
         return known == null ? 0 : known.lastNumber();
     }
 
     /** Returns whether this message of the session has already been committed. */
-    boolean hasSaid(String session, Message message, int number) {
+    public boolean hasSaid(String session, Message message, int number) {
         Lately known = lately.get(session);
         String id = message.id();
         return known != null && known.contains(number, id == null ? "" : id, Muc.cleaned(message));
     }
 
     /** Records that a history row with this key suffix has been written. */
-    void kept(String place) {
+    public void kept(String place) {
         synchronized (words) {
             words.remove(place);
             words.add(place);
         }
     }
 
-    void forgotten(String place) {
+    public void forgotten(String place) {
         synchronized (words) {
             words.remove(place);
         }
     }
 
     /** Returns the key suffixes of the oldest messages in the history. */
-    List<String> oldest(int count) {
+    public List<String> oldest(int count) {
         synchronized (words) {
             return List.copyOf(words.subList(0, Math.min(count, words.size())));
         }
@@ -265,7 +261,7 @@ final class LiveRoom {
      * Returns the history rows that the next message deletes, given the configured history length. It returns at most
      * two, and different ones on each call, because many messages can be in flight at once.
      */
-    List<String> surplus(int kept) {
+    public List<String> surplus(int kept) {
         synchronized (words) {
             int more = words.size() - Math.max(0, kept - 1);
             List<String> places = new ArrayList<>();
@@ -280,12 +276,12 @@ final class LiveRoom {
      * Returns whether this is an empty temporary room. That happens if the last two occupants leave concurrently, so
      * that neither is seen as the last.
      */
-    boolean isLeftOver() {
+    public boolean isLeftOver() {
         Room known = room;
         return known != null && !known.config().persistent() && people.byPlace.isEmpty();
     }
 
-    boolean isGone() {
+    public boolean isGone() {
         return room == null && people.byPlace.isEmpty();
     }
 }

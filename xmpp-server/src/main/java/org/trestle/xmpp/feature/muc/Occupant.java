@@ -26,27 +26,27 @@ public record Occupant(String nick, boolean first, Jid jid, String session, Role
      * Returns the suffix of the row's key. Each nickname has exactly one primary session, whose suffix is the nickname
      * itself.
      */
-    String place() {
+    public String place() {
         return first ? nick : nick + ALSO + session;
     }
 
-    Occupant first(boolean now) {
+    public Occupant first(boolean now) {
         return new Occupant(nick, now, jid, session, role, presence, version);
     }
 
-    Occupant with(Role other) {
+    public Occupant with(Role other) {
         return new Occupant(nick, first, jid, session, other, presence, version);
     }
 
-    Occupant with(byte[] other) {
+    public Occupant with(byte[] other) {
         return new Occupant(nick, first, jid, session, role, other, version);
     }
 
-    Occupant called(String other) {
+    public Occupant called(String other) {
         return new Occupant(other, true, jid, session, role, presence, version);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         return FORMAT.write(out -> {
             out.writeUTF(jid.toString());
             out.writeUTF(session);
@@ -56,7 +56,7 @@ public record Occupant(String nick, boolean first, Jid jid, String session, Role
         });
     }
 
-    static Occupant decode(String place, Row row) {
+    public static Occupant decode(String place, Row row) {
         int also = place.indexOf(ALSO);
         String nick = also < 0 ? place : place.substring(0, also);
         return FORMAT.read(row.value(), in -> {

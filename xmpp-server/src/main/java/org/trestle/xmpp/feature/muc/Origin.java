@@ -14,20 +14,19 @@ import org.trestle.xmpp.stanza.Stanza;
  * @param id the ID of that presence
  * @param number the sequence number of a message among the stanzas of its session; 0 if there is none
  */
-record Origin(String session, String id, int number) {
-    static final Origin NONE = new Origin("", "", 0);
+public record Origin(String session, String id, int number) {
+    public static final Origin NONE = new Origin("", "", 0);
 
     /** A longer ID is not reflected, so that an oversized ID cannot prevent an occupant from leaving. */
     private static final int LONGEST_ID = 1024;
 
-    static Origin of(Stanza presence, String session) {
+    public static Origin of(Stanza presence, String session) {
         String id = presence.id();
         return id == null || id.length() > LONGEST_ID || presence.isError() ? NONE : new Origin(session, id, 0);
     }
 
     /** Returns the stanza for one recipient. The sender of a presence gets it back with its original ID. */
-    @Nullable
-    Stanza reflected(@Nullable Stanza stanza, Occupant to) {
+    public @Nullable Stanza reflected(@Nullable Stanza stanza, Occupant to) {
         return stanza instanceof Presence own && to.session().equals(session)
                 ? new Presence(own.type(), own.to(), own.from(), id, null, own.content())
                 : stanza;

@@ -13,11 +13,11 @@ import java.util.List;
  * @param listers the {@link #LISTERS} that may retrieve the member list of a semi-anonymous room, besides
  *     administrators and owners
  */
-record Privacy(String whispers, List<String> shown, List<String> listers) {
-    static final List<String> WHISPERS = List.of("anyone", "participants", "moderators", "none");
-    static final List<String> ROLES = List.of("moderator", "participant", "visitor");
-    static final List<String> LISTERS = List.of("moderator", "participant", "visitor", "member");
-    static final Privacy DEFAULT = new Privacy("anyone", ROLES, List.of());
+public record Privacy(String whispers, List<String> shown, List<String> listers) {
+    public static final List<String> WHISPERS = List.of("anyone", "participants", "moderators", "none");
+    public static final List<String> ROLES = List.of("moderator", "participant", "visitor");
+    public static final List<String> LISTERS = List.of("moderator", "participant", "visitor", "member");
+    public static final Privacy DEFAULT = new Privacy("anyone", ROLES, List.of());
 
     /**
      * Earlier releases stored this list as their default, which disclosed JIDs against XEP-0045 5.2.1. It is read as an empty
@@ -25,7 +25,7 @@ record Privacy(String whispers, List<String> shown, List<String> listers) {
      */
     private static final List<String> FORMER_DEFAULT = List.of("member");
 
-    boolean letsWhisper(Role role) {
+    public boolean letsWhisper(Role role) {
         return switch (whispers) {
             case "anyone" -> true;
             case "participants" -> role != Role.VISITOR;
@@ -38,7 +38,7 @@ record Privacy(String whispers, List<String> shown, List<String> listers) {
         return shown.contains(role.word());
     }
 
-    boolean listsMembersFor(Affiliation affiliation, Role role) {
+    public boolean listsMembersFor(Affiliation affiliation, Role role) {
         return listers.contains(affiliation.word()) || listers.contains(role.word());
     }
 

@@ -18,18 +18,17 @@ public final class Refused extends Exception {
         this(StanzaError.of(condition, text));
     }
 
-    Refused(StanzaError error) {
+    public Refused(StanzaError error) {
         super(error.text(), null, false, false);
         this.error = error;
     }
 
-    StanzaError error() {
+    public StanzaError error() {
         return error;
     }
 
     /** Returns the error reply. Clients recognize a failed join by the {@code x} element (XEP-0045 7.2). */
-    @Nullable
-    Stanza answer(Stanza to) {
+    public @Nullable Stanza answer(Stanza to) {
         if (to instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
             Payload content = Payload.of(Element.of("x", Muc.NAMESPACE).build(), error.element());
             return new Presence(Presence.Type.ERROR, to.from(), to.to(), to.id(), null, content);
@@ -45,7 +44,7 @@ public final class Refused extends Exception {
     }
 
     /** Throws if the error is not null. */
-    static void because(@Nullable StanzaError why) throws Refused {
+    public static void because(@Nullable StanzaError why) throws Refused {
         if (why != null) {
             throw new Refused(why);
         }

@@ -17,7 +17,7 @@ public enum Role {
         return word;
     }
 
-    static @Nullable Role of(@Nullable String word) {
+    public static @Nullable Role of(@Nullable String word) {
         for (Role each : values()) {
             if (each.word.equals(word)) {
                 return each;

@@ -21,7 +21,7 @@ import org.trestle.xmpp.jid.Jid;
  * @param salt makes the occupant IDs (XEP-0421) specific to this room
  * @param version the version of the row from which this value derives; a write is conditional on that version
  */
-record Room(
+public record Room(
         RoomConfig config,
         Privacy privacy,
         Map<String, Affiliation> affiliations,
@@ -36,18 +36,18 @@ record Room(
      * @param nick the nickname of the occupant who set it
      * @param at the time of the change, in milliseconds since the epoch
      */
-    record Subject(String nick, byte[] content, long at) {}
+    public record Subject(String nick, byte[] content, long at) {}
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
     /** This many affiliations fit into one row with a safety margin. */
-    static final int MOST_AFFILIATIONS = 5000;
+    public static final int MOST_AFFILIATIONS = 5000;
 
-    Room {
+    public Room {
         affiliations = Collections.unmodifiableMap(new LinkedHashMap<>(affiliations));
     }
 
-    Affiliation affiliation(Jid who) {
+    public Affiliation affiliation(Jid who) {
         Affiliation own = affiliations.get(who.bare().toString());
         if (own != null) {
             return own;
@@ -57,28 +57,28 @@ record Room(
     }
 
     /** Returns whether the user's affiliation allows it to be in the room, regardless of how it joined. */
-    boolean admits(Jid who) {
+    public boolean admits(Jid who) {
         Affiliation affiliation = affiliation(who);
         return affiliation != Affiliation.OUTCAST && (!config.membersOnly() || affiliation.atLeast(Affiliation.MEMBER));
     }
 
-    Room with(RoomConfig other) {
+    public Room with(RoomConfig other) {
         return new Room(other, privacy, affiliations, false, salt, subject, version);
     }
 
-    Room with(Privacy other) {
+    public Room with(Privacy other) {
         return new Room(config, other, affiliations, locked, salt, subject, version);
     }
 
-    Room with(Subject other) {
+    public Room with(Subject other) {
         return new Room(config, privacy, affiliations, locked, salt, other, version);
     }
 
-    Room with(String account, Affiliation affiliation) {
+    public Room with(String account, Affiliation affiliation) {
         return with(List.of(account), affiliation);
     }
 
-    Room with(Collection<String> accounts, Affiliation affiliation) {
+    public Room with(Collection<String> accounts, Affiliation affiliation) {
         Map<String, Affiliation> all = new LinkedHashMap<>(affiliations);
         if (affiliation == Affiliation.NONE) {
             accounts.forEach(all::remove);
@@ -88,7 +88,7 @@ record Room(
         return new Room(config, privacy, all, locked, salt, subject, version);
     }
 
-    boolean isLastOwner(String account) {
+    public boolean isLastOwner(String account) {
         return affiliations.get(account) == Affiliation.OWNER
                 && affiliations.values().stream()
                                 .filter(each -> each == Affiliation.OWNER)
@@ -96,17 +96,17 @@ record Room(
                         == 1;
     }
 
-    String idOf(Jid who) {
+    public String idOf(Jid who) {
         return OccupantIds.of(salt, who);
     }
 
     /** Returns an unguessable ID of this room, which reveals nothing about the occupant IDs. */
-    String identity() {
+    public String identity() {
         return UUID.nameUUIDFromBytes(("identity " + salt).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         return FORMAT.write(out -> {
             config.write(out);
             out.writeBoolean(locked);
@@ -127,7 +127,7 @@ record Room(
         });
     }
 
-    static Room decode(Row row) {
+    public static Room decode(Row row) {
         return FORMAT.read(row.value(), in -> {
             RoomConfig config = RoomConfig.read(in);
             boolean locked = in.readBoolean();

@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * Limits the stanzas for rooms that wait on this node for a commit or for earlier stanzas of their sender. A sender with a
  * large backlog is first slowed down, and then refused. Thread-safe.
  */
-final class RoomBacklog {
+public final class RoomBacklog {
     private static final int HEAP_PERCENT = 3;
     private static final int STANZA_OVERHEAD_BYTES = 512;
 
@@ -30,7 +30,7 @@ final class RoomBacklog {
     private final Budget budget;
     private final Map<String, Long> senders = new ConcurrentHashMap<>();
 
-    RoomBacklog(MeterRegistry registry) {
+    public RoomBacklog(MeterRegistry registry) {
         this(NodeMemory.heapPercent(HEAP_PERCENT), registry);
     }
 

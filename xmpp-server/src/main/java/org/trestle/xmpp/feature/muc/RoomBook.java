@@ -30,16 +30,16 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * <p>The key of a room's row is the room JID. The keys of occupants and events append a slash and then the nickname or
  * the event's key suffix.
  */
-final class RoomBook {
-    static final String ROOMS = "rooms";
-    static final String OCCUPANTS = "room-occupants";
-    static final String EVENTS = "room-events";
+public final class RoomBook {
+    public static final String ROOMS = "rooms";
+    public static final String OCCUPANTS = "room-occupants";
+    public static final String EVENTS = "room-events";
 
     /** The name prefix of the further tables whose rows belong to a room and are deleted with it. */
-    static final String TABLE_PREFIX = "of-room.";
+    public static final String TABLE_PREFIX = "of-room.";
 
     /** The key suffix of the row for transient events, which are not stored in the history. */
-    static final String PASSING = "-";
+    public static final String PASSING = "-";
 
     private final Tables tables;
     private final Unsaid unsaid;
@@ -52,7 +52,7 @@ final class RoomBook {
     private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
     private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
 
-    RoomBook(Tables tables, Timers timers, MeterRegistry registry) {
+    public RoomBook(Tables tables, Timers timers, MeterRegistry registry) {
         this.tables = tables;
         this.unsaid = new Unsaid(tables, timers, registry);
     }
@@ -61,7 +61,7 @@ final class RoomBook {
      * Starts to follow the tables. {@code told} receives the event row of each log entry on the thread that applies the
      * log, after the room has been updated.
      */
-    Subscription follow(BiConsumer<LiveRoom, Row> told) {
+    public Subscription follow(BiConsumer<LiveRoom, Row> told) {
         List<Subscription> all = List.of(
                 tables.watch(ROOMS, (before, after) -> reread(key(before, after))),
                 tables.watch(OCCUPANTS, (before, after) -> occupant(key(before, after))),
@@ -120,7 +120,7 @@ final class RoomBook {
         return row == null ? "" : row.key();
     }
 
-    static boolean holdsRooms(String table) {
+    public static boolean holdsRooms(String table) {
         return table.equals(EVENTS) || table.equals(OCCUPANTS) || table.equals(ROOMS) || table.startsWith(TABLE_PREFIX);
     }
 
@@ -132,7 +132,7 @@ final class RoomBook {
     }
 
     /** Returns the address of the room that a key belongs to. */
-    static String roomOf(String key) {
+    public static String roomOf(String key) {
         int slash = key.indexOf('/');
         return slash < 0 ? key : key.substring(0, slash);
     }
@@ -187,7 +187,7 @@ final class RoomBook {
     }
 
     /** Returns the rooms that the session is in. */
-    Set<LiveRoom> roomsOf(String session) {
+    public Set<LiveRoom> roomsOf(String session) {
         return bySession.getOrDefault(session, Set.of());
     }
 
@@ -202,13 +202,12 @@ final class RoomBook {
     }
 
     /** Returns the room at this address, or an empty placeholder if it does not exist. */
-    LiveRoom at(BareJid address) {
+    public LiveRoom at(BareJid address) {
         LiveRoom known = rooms.get(address.toString());
         return known == null ? new LiveRoom(address) : known;
     }
 
-    @Nullable
-    LiveRoom find(String address) {
+    public @Nullable LiveRoom find(String address) {
         return rooms.get(address);
     }
 
@@ -224,69 +223,69 @@ final class RoomBook {
         return live == null ? null : live.with(session);
     }
 
-    void rules(Function<String, @Nullable RoomRules> byDomain) {
+    public void rules(Function<String, @Nullable RoomRules> byDomain) {
         rules = byDomain;
     }
 
     /** Returns whether the room should be deleted: it is temporary and empty, and its rules expect nobody to return. */
-    boolean isLeftOver(LiveRoom live) {
+    public boolean isLeftOver(LiveRoom live) {
         return live.isLeftOver() && !rules(live).isAwaited(live.address());
     }
 
     /** Returns whether a feature provides rooms on this domain. */
-    boolean hasRules(String domain) {
+    public boolean hasRules(String domain) {
         return rules.apply(domain) != null;
     }
 
-    RoomRules rules(LiveRoom live) {
+    public RoomRules rules(LiveRoom live) {
         return rules(live.address().domain());
     }
 
-    RoomRules rules(String domain) {
+    public RoomRules rules(String domain) {
         RoomRules own = rules.apply(domain);
         return own == null ? RoomRules.USUAL : own;
     }
 
-    void listen(RoomListener listener) {
+    public void listen(RoomListener listener) {
         listeners.add(listener);
     }
 
-    void listeners(Consumer<RoomListener> event) {
+    public void listeners(Consumer<RoomListener> event) {
         listeners.forEach(event);
     }
 
-    Unsaid unsaid() {
+    public Unsaid unsaid() {
         return unsaid;
     }
 
     /** The limits depend on this store, so they are set after it has been created. */
-    void limits(RoomLimits own) {
+    public void limits(RoomLimits own) {
         limits = own;
     }
 
-    RoomLimits limits() {
+    public RoomLimits limits() {
         return Objects.requireNonNull(limits, "the limits are set before any request arrives");
     }
 
-    Collection<LiveRoom> all() {
+    public Collection<LiveRoom> all() {
         return rooms.values();
     }
 
     // The following methods add writes to a change.
 
-    void put(Change.Builder change, LiveRoom live, Room room) {
+    public void put(Change.Builder change, LiveRoom live, Room room) {
         change.put(ROOMS, live.address().toString(), room.encode(), room.version());
     }
 
     /** Ends a room. {@code RoomCleanup} removes those of its rows that do not fit into this change. */
-    void delete(Change.Builder change, LiveRoom live, Room room) {
+    public void delete(Change.Builder change, LiveRoom live, Room room) {
         String address = live.address().toString();
         change.delete(ROOMS, address, room.version());
         RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
     }
 
     /** Writes {@code more} for a new room, and deletes what remains of the previous room at its address. */
-    void founded(Change.Builder change, LiveRoom live, Change more) throws Refused {
+    public void founded(Change.Builder change, LiveRoom live, Change more) throws Refused {
         List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
         remains.removeIf(row -> more.ops().stream()
                 .anyMatch(op -> op.table().equals(row.table()) && op.key().equals(row.key())));
@@ -301,24 +300,24 @@ final class RoomBook {
      * Writes an occupant. {@code version} is the version of the row to replace, or {@link Change#ABSENT} for a new
      * occupant.
      */
-    void put(Change.Builder change, LiveRoom live, Occupant occupant, long version) {
+    public void put(Change.Builder change, LiveRoom live, Occupant occupant, long version) {
         change.put(OCCUPANTS, live.address() + "/" + occupant.place(), occupant.encode(), version);
     }
 
-    void delete(Change.Builder change, LiveRoom live, Occupant occupant) {
+    public void delete(Change.Builder change, LiveRoom live, Occupant occupant) {
         change.delete(OCCUPANTS, live.address() + "/" + occupant.place(), occupant.version());
     }
 
-    void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events) {
+    public void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events) {
         tell(change, live, events, Origin.NONE);
     }
 
-    void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events, Origin origin) {
+    public void tell(Change.Builder change, LiveRoom live, List<RoomEvent> events, Origin origin) {
         change.put(EVENTS, live.address() + "/" + PASSING, new Happened(events, origin).encode());
     }
 
     /** Sends a message and adds it to the history in place of the oldest one, if there is memory for it. */
-    void say(Change.Builder change, LiveRoom live, Kept said, Origin origin) {
+    public void say(Change.Builder change, LiveRoom live, Kept said, Origin origin) {
         Room room = live.room();
         byte[] row = said.encode(origin);
         Occupant sender = live.with(said.said().session());

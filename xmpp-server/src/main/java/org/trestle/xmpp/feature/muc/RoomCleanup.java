@@ -25,7 +25,7 @@ import org.trestle.xmpp.jid.BareJid;
  * have left behind. It checks every address periodically, so it also repairs the state that an earlier release has left.
  * Every node runs it; its changes are conditional, so they take effect once. Thread-safe.
  */
-final class RoomCleanup implements AutoCloseable {
+public final class RoomCleanup implements AutoCloseable {
     private static final int MAX_ROOMS_PER_STEP = 100;
     private static final int MAX_BYTES_PER_STEP = 512 << 10;
     private static final Duration CONFLICT_DELAY = Duration.ofMillis(200);
@@ -53,7 +53,7 @@ final class RoomCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    RoomCleanup(FeatureSite site, RoomBook book, RoomLedger ledger, RoomWriter writer) {
+    public RoomCleanup(FeatureSite site, RoomBook book, RoomLedger ledger, RoomWriter writer) {
         this.cluster = site.cluster();
         this.tables = cluster.tables();
         this.book = book;
@@ -65,7 +65,7 @@ final class RoomCleanup implements AutoCloseable {
     }
 
     /** Continues the removal of a room that was too large for one batch. Runs on the thread that applies the log. */
-    void happened(LiveRoom live, Row events) {
+    public void happened(LiveRoom live, Row events) {
         if (live.room() != null || tables.get(RoomBook.ROOMS, live.address().toString()) != null) {
             return;
         }

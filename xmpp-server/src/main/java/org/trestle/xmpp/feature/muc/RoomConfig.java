@@ -19,7 +19,7 @@ import java.io.IOException;
  * @param most the maximum number of occupants; 0 if the owner has set no limit
  * @param history the maximum number of messages that a joining user receives
  */
-record RoomConfig(
+public record RoomConfig(
         String name,
         String description,
         String language,
@@ -33,17 +33,17 @@ record RoomConfig(
         String password,
         int most,
         int history) {
-    static final int MOST_HISTORY = 50;
+    public static final int MOST_HISTORY = 50;
 
-    static final RoomConfig DEFAULT =
+    public static final RoomConfig DEFAULT =
             new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
 
     /** The initial configuration of a meeting room: temporary, hidden and non-anonymous. */
-    static final RoomConfig MEETING =
+    public static final RoomConfig MEETING =
             new RoomConfig("", "", "", false, false, false, false, true, true, false, "", 0, 20);
 
     /** Returns this configuration with the settings that are fixed for meeting rooms. */
-    RoomConfig ofMeeting() {
+    public RoomConfig ofMeeting() {
         return new RoomConfig(
                 name,
                 description,
@@ -60,7 +60,7 @@ record RoomConfig(
                 history);
     }
 
-    void write(DataOutputStream out) throws IOException {
+    public void write(DataOutputStream out) throws IOException {
         out.writeUTF(name);
         out.writeUTF(description);
         out.writeUTF(language);

@@ -21,12 +21,12 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** Handles joining a room, presence updates, nickname changes and leaving (XEP-0045 7.2, 7.6, 7.7, 7.14). */
-final class RoomEntry {
+public final class RoomEntry {
     private final RoomBook book;
     private final RoomNames names;
     private final SecureRandom random = new SecureRandom();
 
-    RoomEntry(RoomBook book, RoomNames names) {
+    public RoomEntry(RoomBook book, RoomNames names) {
         this.book = book;
         this.names = names;
     }
@@ -245,8 +245,7 @@ final class RoomEntry {
      *
      * @param content the content of the unavailable presence
      */
-    @Nullable
-    Change leave(LiveRoom live, String session, byte[] content, List<Integer> codes, Origin origin) {
+    public @Nullable Change leave(LiveRoom live, String session, byte[] content, List<Integer> codes, Origin origin) {
         Occupant gone = live.with(session);
         if (gone == null) {
             return null;
@@ -301,18 +300,18 @@ final class RoomEntry {
      * Destroys the room and removes all occupants (XEP-0045 10.9). {@code more} is the {@code destroy} element, which
      * may name an alternate room.
      */
-    Change destroy(LiveRoom live, Room room, Element more) {
+    public Change destroy(LiveRoom live, Room room, Element more) {
         Change.Builder change = Change.of();
         destroy(change, live, room, more);
         return change.build();
     }
 
-    void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
+    public void destroy(Change.Builder change, LiveRoom live, Room room, Element more) {
         book.delete(change, live, room);
         RoomRemoval.evict(change, live.address().toString(), live.occupants(), more.toString());
     }
 
-    static byte[] subject(String text) {
+    public static byte[] subject(String text) {
         return Payload.of(Element.of("subject", Namespaces.CLIENT).text(text).build())
                 .bytes();
     }

@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
 /** An event that is delivered to the occupants of a room in log order. */
-sealed interface RoomEvent {
+public sealed interface RoomEvent {
 
     /**
      * A groupchat message.
@@ -25,7 +25,7 @@ sealed interface RoomEvent {
     record Said(String nick, String session, String occupant, String id, String lang, byte[] content, long at)
             implements RoomEvent {
         /** Returns whether the occupant is the sender, still has the same nickname, and has voice. */
-        boolean mayBeSaidBy(@Nullable Occupant who) {
+        public boolean mayBeSaidBy(@Nullable Occupant who) {
             return who != null
                     && who.session().equals(session)
                     && who.nick().equals(nick)
@@ -72,7 +72,7 @@ sealed interface RoomEvent {
 
     /** The nickname of the occupant who performed an action, and the reason. Each is empty if it was not given. */
     record Reason(String actor, String text) {
-        static final Reason NONE = new Reason("", "");
+        public static final Reason NONE = new Reason("", "");
     }
 
     ByteFormat FORMAT = new ByteFormat(1);

@@ -26,7 +26,7 @@ import org.trestle.xmpp.session.Endpoints;
  *
  * <p>It also removes occupants who joined through one node while they were being banned through another.
  */
-final class RoomGuard implements Directory.Listener {
+public final class RoomGuard implements Directory.Listener {
     private static final Duration ROUND = Duration.ofSeconds(30);
     private static final int SOON_MILLIS = 200;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
@@ -44,7 +44,7 @@ final class RoomGuard implements Directory.Listener {
     private volatile Timers.@Nullable Timer next;
     private volatile boolean over;
 
-    RoomGuard(FeatureSite site, RoomBook book, RoomEntry entry, RoomWriter writer, RoomCleanup cleanup) {
+    public RoomGuard(FeatureSite site, RoomBook book, RoomEntry entry, RoomWriter writer, RoomCleanup cleanup) {
         this.cluster = site.cluster();
         this.book = book;
         this.entry = entry;
@@ -55,7 +55,7 @@ final class RoomGuard implements Directory.Listener {
         this.monitor = new TaskMonitor("room-occupant-removal", site.registry());
     }
 
-    Subscription begin() {
+    public Subscription begin() {
         Subscription listening = cluster.directory().listen(this);
         Subscription ofRooms = cluster.tables().watch(RoomBook.ROOMS, (before, after) -> {
             if (before != null && after != null) {
@@ -138,7 +138,7 @@ final class RoomGuard implements Directory.Listener {
     }
 
     /** Removes the occupants of a service that has been disabled. Its rooms are kept until it is enabled again. */
-    void closed(String domain) {
+    public void closed(String domain) {
         timers.after(among(), () -> {
             if (book.hasRules(domain)) {
                 return;

@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Builds the discussion history (XEP-0045 7.2.13) and the archive of a room for individual readers. */
-final class RoomHistory {
+public final class RoomHistory {
     /** A message with its log index. {@code key} is the key of its row, and is empty for a tombstone. */
     private record Entry(String key, long version, String id, Kept kept) {
         boolean isTombstone() {
@@ -31,7 +31,7 @@ final class RoomHistory {
 
     private final RoomBook book;
 
-    RoomHistory(RoomBook book) {
+    public RoomHistory(RoomBook book) {
         this.book = book;
     }
 
@@ -39,7 +39,7 @@ final class RoomHistory {
      * Builds a groupchat message without a recipient. {@code version} is its log index, and {@code more} is appended to
      * its content.
      */
-    static Message message(LiveRoom live, Said said, long version, Element... more) {
+    public static Message message(LiveRoom live, Said said, long version, Element... more) {
         return message(live, said, id(version), more);
     }
 
@@ -113,7 +113,7 @@ final class RoomHistory {
     }
 
     /** Returns the history for a joining occupant, oldest first. */
-    List<Stanza> since(LiveRoom live, Occupant to, HistoryRequest wanted) {
+    public List<Stanza> since(LiveRoom live, Occupant to, HistoryRequest wanted) {
         List<Stanza> last = new ArrayList<>();
         List<Entry> all = wanted.stanzas() == 0 || wanted.chars() == 0 ? List.of() : readBy(live, to.jid());
         int chars = 0;
@@ -144,7 +144,7 @@ final class RoomHistory {
      * Returns the archive, oldest first. A sender who was anonymous at the time stays anonymous, unless the reader
      * {@code moderates}.
      */
-    List<Archived> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
+    public List<Archived> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
         return readBy(live, reader).stream()
                 .map(each -> archived(
                         live,
@@ -169,7 +169,7 @@ final class RoomHistory {
      * Retracts a message. This also works for a message that has left the history, because clients still show it.
      * Nothing is written if the message is known to be retracted already.
      */
-    void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws Refused {
+    public void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws Refused {
         Said notice = new Said(
                 "",
                 "",

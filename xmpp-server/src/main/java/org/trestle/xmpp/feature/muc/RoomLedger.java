@@ -20,7 +20,7 @@ import org.trestle.xmpp.jid.Jid;
  * Sums the charges of all rows of rooms by room, payer and pool. Each node derives the sums from the replicated tables, and
  * adds the changes that it has submitted but not yet applied. Thread-safe.
  */
-final class RoomLedger {
+public final class RoomLedger {
     /** What one payer is charged. {@code bytes} does not include {@code historyBytes}. */
     record Usage(long bytes, long historyBytes, int rooms, int persistentRooms) {
         static final Usage NONE = new Usage(0, 0, 0, 0);
@@ -36,7 +36,7 @@ final class RoomLedger {
         }
     }
 
-    record RowId(String table, String key) {}
+    public record RowId(String table, String key) {}
 
     /** The rows of one address. They may outlive the room until the cleanup has removed them. */
     private static final class Entry {
@@ -61,14 +61,14 @@ final class RoomLedger {
     private final Map<Payer, Usage> payers = new HashMap<>();
     private final Map<RoomPool, Long> pools = new EnumMap<>(RoomPool.class);
 
-    RoomLedger(Tables tables, RoomBook book, RoomTariff tariff) {
+    public RoomLedger(Tables tables, RoomBook book, RoomTariff tariff) {
         this.tables = tables;
         this.book = book;
         this.tariff = tariff;
     }
 
     /** Must be called after {@link RoomBook#follow}, because the ledger reads the rooms that the store has decoded. */
-    Subscription follow() {
+    public Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
         for (String table : TableCatalog.names()) {
             if (RoomBook.holdsRooms(table)) {
@@ -100,7 +100,7 @@ final class RoomLedger {
     }
 
     /** Charges all rows of a room again if its payer or the rules of its domain have changed. */
-    void review(String address) {
+    public void review(String address) {
         synchronized (lock) {
             Entry entry = rooms.get(address);
             if (entry == null || tables.get(RoomBook.ROOMS, address) == null) {
@@ -183,7 +183,7 @@ final class RoomLedger {
         }
     }
 
-    long used(RoomPool pool) {
+    public long used(RoomPool pool) {
         synchronized (lock) {
             return pools.getOrDefault(pool, 0L);
         }
@@ -218,14 +218,14 @@ final class RoomLedger {
     }
 
     /** Returns every address that has a row in any table of rooms. */
-    List<String> addresses() {
+    public List<String> addresses() {
         synchronized (lock) {
             return new ArrayList<>(rooms.keySet());
         }
     }
 
     /** Returns the charges of one pool by row. */
-    Map<RowId, Charge> charges(RoomPool pool) {
+    public Map<RowId, Charge> charges(RoomPool pool) {
         synchronized (lock) {
             Map<RowId, Charge> charges = new HashMap<>();
             for (Entry entry : rooms.values()) {

@@ -9,7 +9,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 /**
  * Limits the number and size of individual items in rooms. {@link RoomQuota} limits their total memory. Thread-safe.
  */
-final class RoomLimits {
+public final class RoomLimits {
     static final int PRESENCE_BYTES = 64 << 10;
     static final int HISTORY_BYTES = 1 << 20;
 
@@ -34,27 +34,27 @@ final class RoomLimits {
     private final RoomBook book;
     private final RoomQuota quota;
 
-    RoomLimits(Tables tables, RoomBook book, RoomQuota quota) {
+    public RoomLimits(Tables tables, RoomBook book, RoomQuota quota) {
         this.tables = tables;
         this.book = book;
         this.quota = quota;
     }
 
-    static int maxOccupants(Tables tables) {
+    public static int maxOccupants(Tables tables) {
         return Objects.requireNonNullElse(Setting.ROOM_OCCUPANTS.get(tables), DEFAULT_OCCUPANTS);
     }
 
-    static int maxPersistentRooms(Tables tables) {
+    public static int maxPersistentRooms(Tables tables) {
         return Objects.requireNonNullElse(Setting.PERSISTENT_ROOMS.get(tables), DEFAULT_PERSISTENT_ROOMS);
     }
 
     /** Returns whether a JID belongs to an anonymous user or a guest. */
-    boolean isTemporary(Jid user) {
+    public boolean isTemporary(Jid user) {
         return quota.isTemporary(user);
     }
 
     /** Refuses a session that is in too many rooms, or whose user has created too many. */
-    void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws Refused {
+    public void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws Refused {
         if (quota.isReserved(live, user)) {
             return;
         }
@@ -77,7 +77,7 @@ final class RoomLimits {
      *
      * @return whether the join must conflict with concurrent joins, because it takes one of the last places
      */
-    boolean checkOccupants(LiveRoom live, Room room, Jid user) throws Refused {
+    public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws Refused {
         if (quota.isReserved(live, user)) {
             return false;
         }
@@ -102,7 +102,7 @@ final class RoomLimits {
     }
 
     /** Refuses an account that has reached its limit of persistent rooms. */
-    void checkPersistentRooms(LiveRoom live, Jid user) throws Refused {
+    public void checkPersistentRooms(LiveRoom live, Jid user) throws Refused {
         int max = maxPersistentRooms(tables);
         quota.refuseIf(
                 !quota.isReserved(live, user) && quota.usage(live, user).persistentRooms() >= max,
@@ -111,13 +111,13 @@ final class RoomLimits {
                 "an account may have " + max + " persistent rooms; destroy one first");
     }
 
-    void checkSubject(LiveRoom live, Jid user, byte[] content) throws Refused {
+    public void checkSubject(LiveRoom live, Jid user, byte[] content) throws Refused {
         int max = isTemporary(user) ? TEMPORARY_SUBJECT_BYTES : SUBJECT_BYTES;
         quota.refuseIf(content.length > max, live, user, "the subject may have at most " + max + " bytes");
     }
 
     /** Keeps anonymous users and guests from filling the affiliation list of a room, even if they administer it. */
-    void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws Refused {
+    public void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws Refused {
         int count = after.affiliations().size();
         quota.refuseIf(
                 count > TEMPORARY_AFFILIATIONS
@@ -130,7 +130,7 @@ final class RoomLimits {
     }
 
     /** Refuses anonymous users and guests, who may store nothing that could outlive their session. */
-    void requireAccount(Jid user, String action) throws Refused {
+    public void requireAccount(Jid user, String action) throws Refused {
         Refused.when(isTemporary(user), Condition.NOT_ALLOWED, "only users with a permanent account may " + action);
     }
 
@@ -142,14 +142,14 @@ final class RoomLimits {
         return quota.historyBytes(live) > HISTORY_BYTES;
     }
 
-    static void affiliations(int count) throws Refused {
+    public static void affiliations(int count) throws Refused {
         Refused.when(
                 count > Room.MOST_AFFILIATIONS,
                 Condition.RESOURCE_CONSTRAINT,
                 "a room may have at most " + Room.MOST_AFFILIATIONS + " affiliations");
     }
 
-    static void presence(byte[] content) throws Refused {
+    public static void presence(byte[] content) throws Refused {
         Refused.when(
                 content.length > PRESENCE_BYTES,
                 Condition.POLICY_VIOLATION,

@@ -15,15 +15,15 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * Stores the nicknames that members have reserved, with one row per member. No other user can join with a reserved
  * nickname (XEP-0045 7.12).
  */
-final class RoomNames {
-    static final String TABLE = RoomBook.TABLE_PREFIX + "names";
+public final class RoomNames {
+    public static final String TABLE = RoomBook.TABLE_PREFIX + "names";
 
     /** Invisible characters that Unicode classifies as letters, marks or symbols. */
     private static final BitSet INVISIBLE = invisible();
 
     private final Tables tables;
 
-    RoomNames(Tables tables) {
+    public RoomNames(Tables tables) {
         this.tables = tables;
     }
 
@@ -46,7 +46,7 @@ final class RoomNames {
      * Returns the visible characters of a nickname. Two nicknames that look the same must not be used in one room
      * (XEP-0045 15).
      */
-    static String seen(String nick) {
+    public static String seen(String nick) {
         if (nick.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
             return nick;
         }
@@ -62,14 +62,13 @@ final class RoomNames {
     }
 
     /** Returns the user's reserved nickname, or null if there is none. */
-    @Nullable
-    String of(BareJid room, Jid who) {
+    public @Nullable String of(BareJid room, Jid who) {
         Row row = tables.get(TABLE, key(room, who));
         return row == null ? null : name(row);
     }
 
     /** Returns whether another user has reserved the nickname. */
-    boolean isTaken(BareJid room, String name, Jid who) {
+    public boolean isTaken(BareJid room, String name, Jid who) {
         String own = key(room, who);
         String seen = seen(name);
         return tables.rows(TABLE, room + "/").stream()
@@ -77,7 +76,7 @@ final class RoomNames {
     }
 
     /** Returns the normalized nickname, or refuses it if it is invalid or belongs to another user. */
-    String free(LiveRoom live, Jid who, @Nullable String given) throws Refused {
+    public String free(LiveRoom live, Jid who, @Nullable String given) throws Refused {
         Jid place = given == null || seen(given).isEmpty() ? null : Jid.parse(live.address() + "/" + given);
         String name = Refused.without(
                 place instanceof FullJid own ? own.resource() : null,
@@ -92,11 +91,11 @@ final class RoomNames {
         return name;
     }
 
-    void give(Change.Builder change, BareJid room, Jid who, String name) {
+    public void give(Change.Builder change, BareJid room, Jid who, String name) {
         change.put(TABLE, key(room, who), name.getBytes(StandardCharsets.UTF_8));
     }
 
-    void forget(Change.Builder change, BareJid room, Jid who) {
+    public void forget(Change.Builder change, BareJid room, Jid who) {
         if (of(room, who) != null) {
             change.delete(TABLE, key(room, who));
         }

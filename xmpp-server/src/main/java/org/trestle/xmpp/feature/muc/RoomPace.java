@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * recipient. Each loop has one FIFO queue. A task does not wait if the queue has been idle, or if enough tasks for a
  * batch are queued.
  */
-final class RoomPace {
+public final class RoomPace {
     private static final Logger LOG = LoggerFactory.getLogger(RoomPace.class);
 
     private static final long LONG_AGO = TimeUnit.HOURS.toNanos(1);
@@ -38,13 +38,13 @@ final class RoomPace {
     private final Map<EventLoop, Turn> turns = new ConcurrentHashMap<>();
 
     /** @param together wraps the execution of each batch */
-    RoomPace(LongSupplier nanos, Consumer<Runnable> together) {
+    public RoomPace(LongSupplier nanos, Consumer<Runnable> together) {
         this.nanos = nanos;
         this.together = together;
     }
 
     /** Appends a task to the loop's queue. It runs with the next batch, which the caller must schedule. */
-    void add(EventLoop loop, Runnable task) {
+    public void add(EventLoop loop, Runnable task) {
         add(loop, task, 1);
     }
 
@@ -60,12 +60,12 @@ final class RoomPace {
      *
      * @param period the milliseconds between two batches
      */
-    void plan(EventLoop loop, int period) {
+    public void plan(EventLoop loop, int period) {
         turn(loop).plan(TimeUnit.MILLISECONDS.toNanos(period));
     }
 
     /** Appends a task that may be delayed by up to {@code millis}. A later task may cause it to run earlier. */
-    void within(EventLoop loop, int millis, Runnable task) {
+    public void within(EventLoop loop, int millis, Runnable task) {
         Turn turn = turn(loop);
         turn.waiting.add(task);
         turn.planWithin(millis);
@@ -79,7 +79,7 @@ final class RoomPace {
     }
 
     /** Runs all queued tasks. Must be called on that loop. */
-    void finish(EventLoop loop) {
+    public void finish(EventLoop loop) {
         Turn turn = turn(loop);
         if (!turn.waiting.isEmpty()) {
             together.accept(turn::finish);

@@ -6,7 +6,7 @@ import org.trestle.cluster.budget.Resource;
  * A part of the memory for rooms that is shared by users with the same level of trust. Each pool has a guaranteed
  * minimum that the others cannot take, and borrows unused memory up to its maximum.
  */
-enum RoomPool {
+public enum RoomPool {
     /** Anonymous users and guests in ordinary rooms, and the rooms that they create. */
     ANONYMOUS(Resource.ROOMS_ANONYMOUS, 5, 25),
     /** The rooms of Jitsi meetings, the data of their services, and their anonymous participants. */
@@ -26,7 +26,7 @@ enum RoomPool {
         this.maxPercent = maxPercent;
     }
 
-    boolean isAnonymous() {
+    public boolean isAnonymous() {
         return this == ANONYMOUS || this == MEETINGS;
     }
 }

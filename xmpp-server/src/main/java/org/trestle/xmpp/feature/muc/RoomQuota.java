@@ -30,9 +30,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * that the change writes, so it covers every kind of request. A change that needs no more memory is always admitted; that
  * includes leaving and talking. Thread-safe.
  */
-final class RoomQuota {
+public final class RoomQuota {
     /** Large payers and the history may fill a pool up to this percentage. */
-    static final int OPTIONAL_PERCENT = 70;
+    public static final int OPTIONAL_PERCENT = 70;
 
     /** New occupants and rooms may fill a pool up to this percentage. The rest is kept for presence updates. */
     private static final int NEWCOMER_PERCENT = 90;
@@ -41,7 +41,7 @@ final class RoomQuota {
     private static final int RESERVED_PERCENT = 95;
 
     // A payer that stays within these amounts is an ordinary user, and is served after the large ones are refused.
-    static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
+    public static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
     private static final int SMALL_ACCOUNT_BYTES = 128 << 10;
     private static final int SMALL_OCCUPANT_ROW_BYTES = 4 << 10;
 
@@ -66,7 +66,7 @@ final class RoomQuota {
 
     private volatile Consumer<RoomPool> pressure = pool -> {};
 
-    RoomQuota(Cluster cluster, RoomBook book, RoomTariff tariff, RoomLedger ledger, MeterRegistry registry) {
+    public RoomQuota(Cluster cluster, RoomBook book, RoomTariff tariff, RoomLedger ledger, MeterRegistry registry) {
         this.cluster = cluster;
         this.book = book;
         this.tariff = tariff;
@@ -76,7 +76,7 @@ final class RoomQuota {
         }
     }
 
-    Subscription follow() {
+    public Subscription follow() {
         Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.RESOURCE_LIMITS;
         Subscription members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
         readLevel.run();
@@ -91,12 +91,12 @@ final class RoomQuota {
     }
 
     /** The listener is called whenever a request finds its pool filled beyond {@link #OPTIONAL_PERCENT}. It must not block. */
-    void onPressure(Consumer<RoomPool> listener) {
+    public void onPressure(Consumer<RoomPool> listener) {
         pressure = listener;
     }
 
     /** Returns the bytes that a pool may use while the other pools keep their current sizes and their guarantees. */
-    long limit(RoomPool pool) {
+    public long limit(RoomPool pool) {
         long percent = capacity() / 100;
         long left = 100 * percent;
         for (RoomPool other : RoomPool.values()) {
@@ -113,7 +113,7 @@ final class RoomQuota {
         };
     }
 
-    void recordRefusal(RoomPool pool) {
+    public void recordRefusal(RoomPool pool) {
         Objects.requireNonNull(refusals.get(pool)).increment();
     }
 
@@ -129,7 +129,7 @@ final class RoomQuota {
         return new Refused(Condition.RESOURCE_CONSTRAINT, reason);
     }
 
-    boolean isTemporary(Jid user) {
+    public boolean isTemporary(Jid user) {
         return tariff.isTemporary(user);
     }
 

@@ -18,7 +18,7 @@ import org.trestle.xmpp.xml.Element;
  * Removes the rows of a room in batches that fit into one log entry. The room ends with the first batch, which deletes its
  * own row. Whatever remains belongs to no room, and {@code RoomCleanup} continues with it.
  */
-final class RoomRemoval {
+public final class RoomRemoval {
     // Together with one oversized occupant and the event that ends the room, these stay below the size of a command.
     private static final int MAX_OCCUPANT_BATCH_BYTES = 160 << 10;
     private static final int MAX_ROW_BATCH_BYTES = 96 << 10;
@@ -27,7 +27,7 @@ final class RoomRemoval {
 
     private RoomRemoval() {}
 
-    static Element notice(@Nullable String reason, @Nullable BareJid instead) {
+    public static Element notice(@Nullable String reason, @Nullable BareJid instead) {
         Element.Builder notice =
                 Element.of("destroy", Muc.USER).attribute("jid", instead == null ? null : instead.toString());
         if (reason != null) {
@@ -37,7 +37,7 @@ final class RoomRemoval {
     }
 
     /** Returns the history and the {@link RoomBook#TABLE_PREFIX} of a room. */
-    static List<Row> dependentRows(Tables tables, String room) {
+    public static List<Row> dependentRows(Tables tables, String room) {
         List<Row> rows = new ArrayList<>(tables.rows(RoomBook.EVENTS, room + "/"));
         rows.removeIf(row -> RoomBook.isPassing(row.key()));
         for (String table : tables.names()) {
@@ -49,7 +49,7 @@ final class RoomRemoval {
     }
 
     /** Returns the rows of one room in one table. */
-    static List<Row> rows(Tables tables, String table, String room) {
+    public static List<Row> rows(Tables tables, String table, String room) {
         List<Row> rows = new ArrayList<>(tables.rows(table, room + "/"));
         Row own = tables.get(table, room);
         if (own != null) {
@@ -59,7 +59,7 @@ final class RoomRemoval {
     }
 
     /** Deletes the first rows, as many as one batch takes, and returns their number. */
-    static int deleteRows(Change.Builder change, List<Row> rows) {
+    public static int deleteRows(Change.Builder change, List<Row> rows) {
         int bytes = 0;
         int count = 0;
         for (; count < rows.size() && bytes < MAX_ROW_BATCH_BYTES; count++) {
@@ -71,7 +71,7 @@ final class RoomRemoval {
     }
 
     /** Removes the first occupants, as many as one batch takes. Each is sent its own presence with {@code notice}. */
-    static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
+    public static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
         List<RoomEvent> events = new ArrayList<>();
         int bytes = 0;
         for (Iterator<Occupant> all = occupants.iterator(); all.hasNext() && bytes < MAX_OCCUPANT_BATCH_BYTES; ) {
@@ -87,7 +87,7 @@ final class RoomRemoval {
         change.put(RoomBook.EVENTS, room + "/" + RoomBook.PASSING, new Happened(events, Origin.NONE).encode());
     }
 
-    static List<Occupant> occupants(Tables tables, String room) {
+    public static List<Occupant> occupants(Tables tables, String room) {
         String prefix = room + "/";
         return tables.rows(RoomBook.OCCUPANTS, prefix).stream()
                 .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
@@ -98,7 +98,7 @@ final class RoomRemoval {
      * Returns the next batch for a room that has ended, or null if nothing is left. The batch is refused if a new room
      * has been created at the same address in the meantime.
      */
-    static @Nullable Change remains(Tables tables, String room, String notice) {
+    public static @Nullable Change remains(Tables tables, String room, String notice) {
         List<Occupant> occupants = occupants(tables, room);
         List<Row> rows = dependentRows(tables, room);
         Row events = tables.get(RoomBook.EVENTS, room + "/" + RoomBook.PASSING);

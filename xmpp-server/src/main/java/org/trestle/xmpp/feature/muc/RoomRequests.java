@@ -28,7 +28,7 @@ import org.trestle.xmpp.xml.Namespaces;
 /**
  * Dispatches the stanzas that are addressed to a room service, a room or an occupant. Runs on the sender's event loop.
  */
-final class RoomRequests {
+public final class RoomRequests {
     /** The error conditions with which a server or client reports that an occupant is unreachable (XEP-0045 18.2). */
     private static final Set<Condition> GONE = EnumSet.of(
             Condition.GONE,
@@ -52,7 +52,7 @@ final class RoomRequests {
     private final Timers timers;
 
     /** @param extensions a thread-safe list to which features may still add */
-    RoomRequests(
+    public RoomRequests(
             RoomBook book,
             List<RoomExtension> extensions,
             RoomWork work,
@@ -86,7 +86,7 @@ final class RoomRequests {
         return from;
     }
 
-    void take(Stanza stanza, Jid to, @Nullable Source source) {
+    public void take(Stanza stanza, Jid to, @Nullable Source source) {
         if (!(source instanceof Endpoint sender)) {
             return; // A bounce from this server. The occupant is removed when its session ends.
         }

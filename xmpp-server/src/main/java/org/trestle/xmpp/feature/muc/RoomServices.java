@@ -28,7 +28,7 @@ public final class RoomServices {
     private final LocalDomains domains;
     private volatile Set<String> known = Set.of();
 
-    RoomServices(Tables tables, LocalDomains domains) {
+    public RoomServices(Tables tables, LocalDomains domains) {
         this.tables = tables;
         this.domains = domains;
     }
@@ -37,7 +37,7 @@ public final class RoomServices {
      * Starts to follow the tables. {@code gone} is called, on the thread that applies the log, for each domain that
      * stops hosting rooms.
      */
-    Subscription follow(Consumer<String> gone) {
+    public Subscription follow(Consumer<String> gone) {
         Subscription own = tables.watch(TABLE, (before, after) -> refresh(gone));
         Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(gone));
         refresh(gone);
@@ -110,7 +110,7 @@ public final class RoomServices {
         return row.value().length > 0 && row.value()[0] == '1';
     }
 
-    boolean test(String domain) {
+    public boolean test(String domain) {
         return known.contains(domain);
     }
 
@@ -118,7 +118,7 @@ public final class RoomServices {
      * Returns the services that are advertised to users of this domain: its own, and those that are not below any local
      * domain.
      */
-    Set<String> of(String domain) {
+    public Set<String> of(String domain) {
         Set<String> all = new TreeSet<>();
         for (String each : known) {
             String owner = owner(each);

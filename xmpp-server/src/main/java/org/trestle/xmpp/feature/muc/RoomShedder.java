@@ -26,7 +26,7 @@ import org.trestle.xmpp.feature.muc.RoomTariff.Payer;
  * If that is not enough, it removes the largest anonymous users and guests from their rooms. It never removes accounts,
  * ordinary participants of a meeting, or persistent rooms. Thread-safe.
  */
-final class RoomShedder {
+public final class RoomShedder {
     private static final Duration DELAY = Duration.ofMillis(200);
     /** When a pass has found nothing to free, the next one waits longer, because each pass reads the whole pool. */
     private static final Duration IDLE_DELAY = Duration.ofSeconds(2);
@@ -50,7 +50,7 @@ final class RoomShedder {
     private final Set<RoomPool> planned = ConcurrentHashMap.newKeySet();
     private final Set<RoomPool> idle = ConcurrentHashMap.newKeySet();
 
-    RoomShedder(
+    public RoomShedder(
             FeatureSite site, RoomBook book, RoomLedger ledger, RoomQuota quota, RoomEntry entry, RoomWriter writer) {
         this.cluster = site.cluster();
         this.timers = site.timers();
@@ -62,7 +62,7 @@ final class RoomShedder {
         this.monitor = new TaskMonitor("room-shedding", site.registry());
     }
 
-    void relieve(RoomPool pool) {
+    public void relieve(RoomPool pool) {
         if (planned.add(pool)) {
             timers.after(idle.contains(pool) ? IDLE_DELAY : DELAY, () -> pass(pool));
         }

@@ -16,12 +16,12 @@ import org.trestle.xmpp.session.PeerPriorities;
  * node, including its decoded form. An occupant pays for its presence and its messages in the history. All other rows
  * are charged to the creator of the room, or to the meeting itself in the rooms of Jitsi Meet. Thread-safe.
  */
-final class RoomTariff {
+public final class RoomTariff {
     /** The key is a room and the value the bare JID that is charged for it. Granting ownership does not move the charge. */
     static final String CREATORS = RoomBook.TABLE_PREFIX + "creator";
 
     /** A larger event row is replaced by an empty one as soon as it has been delivered. */
-    static final int MAX_STORED_EVENT_BYTES = 1 << 10;
+    public static final int MAX_STORED_EVENT_BYTES = 1 << 10;
 
     private static final int ROW_OVERHEAD_BYTES = 300;
     private static final int OCCUPANT_OVERHEAD_BYTES = 900;
@@ -33,9 +33,9 @@ final class RoomTariff {
     private static final int PREPAID_PARTICIPANT_BYTES = 2_304;
 
     /** @param name a bare JID, the domain of a call bridge, or the address of a room that is charged for itself */
-    record Payer(String name, RoomPool pool) {}
+    public record Payer(String name, RoomPool pool) {}
 
-    enum Kind {
+    public enum Kind {
         OCCUPANT,
         HISTORY,
         TEMPORARY_ROOM,
@@ -43,24 +43,24 @@ final class RoomTariff {
         OTHER
     }
 
-    record Charge(Payer payer, Kind kind, long bytes) {}
+    public record Charge(Payer payer, Kind kind, long bytes) {}
 
     private final Tables tables;
     private final RoomBook book;
     private final PeerPriorities priorities;
 
-    RoomTariff(Tables tables, RoomBook book, PeerPriorities priorities) {
+    public RoomTariff(Tables tables, RoomBook book, PeerPriorities priorities) {
         this.tables = tables;
         this.book = book;
         this.priorities = priorities;
     }
 
-    static void setCreator(Change.Builder change, BareJid room, Jid creator) {
+    public static void setCreator(Change.Builder change, BareJid room, Jid creator) {
         change.put(CREATORS, room.toString(), creator.bare().toString().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the creator of a room. A room from an earlier release has none, so its first owner stands in. */
-    static @Nullable String creator(Tables tables, String address, @Nullable Room room) {
+    public static @Nullable String creator(Tables tables, String address, @Nullable Room room) {
         Row row = tables.get(CREATORS, address);
         if (row != null) {
             return new String(row.value(), StandardCharsets.UTF_8);

@@ -21,7 +21,7 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Reason;
  * admitted any more is removed, and an occupant with a different affiliation gets the matching role. It uses only the
  * replicated tables, so it also works on a node where XMPP is disabled.
  */
-final class RoomUpdate {
+public final class RoomUpdate {
     private static final int MAX_CONFLICTS = 50;
 
     /** Occupants who do not fit into one log entry with the room's row follow in further entries. */
@@ -52,12 +52,13 @@ final class RoomUpdate {
      * Applies {@code edit} to the current room, and repeats it after a conflicting write. Does nothing if the room does
      * not exist. An empty room that the edit makes temporary is deleted.
      */
-    static CompletionStage<Void> apply(Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+    public static CompletionStage<Void> apply(
+            Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
         return new RoomUpdate(tables, executor, address, edit).step();
     }
 
     /** Returns the same room with {@code persistent} turned off. */
-    static Room temporary(Room room) {
+    public static Room temporary(Room room) {
         RoomConfig was = room.config();
         return room.with(new RoomConfig(
                 was.name(),

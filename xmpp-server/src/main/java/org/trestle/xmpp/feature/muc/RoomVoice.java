@@ -32,7 +32,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * Turns committed room events into stanzas for the occupants that this node serves. Runs on the thread that applies the
  * log, which only builds the stanzas; {@link RoomDelivery} passes them to the event loops for writing.
  */
-final class RoomVoice {
+public final class RoomVoice {
     private static final String ITSELF = "";
 
     /**
@@ -46,14 +46,14 @@ final class RoomVoice {
     private final Endpoints endpoints;
     private final RoomDelivery delivery;
 
-    RoomVoice(RoomBook book, Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
+    public RoomVoice(RoomBook book, Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
         this.book = book;
         this.history = new RoomHistory(book);
         this.endpoints = endpoints;
         this.delivery = new RoomDelivery(endpoints, hooks, pace);
     }
 
-    void tell(LiveRoom live, Row row) {
+    public void tell(LiveRoom live, Row row) {
         happened(live, row);
         if (live.room() == null) {
             book.listeners(each -> each.ended(live.address()));
@@ -61,7 +61,7 @@ final class RoomVoice {
     }
 
     /** Called after a batch of log entries has been applied, so that each event loop is woken only once for it. */
-    void settled() {
+    public void settled() {
         delivery.settled();
     }
 

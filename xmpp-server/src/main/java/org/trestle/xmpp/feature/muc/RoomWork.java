@@ -23,7 +23,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * previous change has been committed, because it may depend on that change. Groupchat messages do not wait for each
  * other. All methods are called on the sender's event loop.
  */
-final class RoomWork {
+public final class RoomWork {
     /** A request is refused after this many consecutive conflicts. */
     private static final int ATTEMPTS = 20;
 
@@ -39,7 +39,7 @@ final class RoomWork {
     private static final int CROWD_PERIOD = 20;
 
     /** Computes a change from the current state of the room. Returns null if nothing changes. */
-    interface Decision {
+    public interface Decision {
         @Nullable
         Change decide() throws Refused;
     }
@@ -54,7 +54,7 @@ final class RoomWork {
     private final Map<String, CompletableFuture<Void>> turns = new ConcurrentHashMap<>();
     private final AtomicInteger underWay = new AtomicInteger();
 
-    RoomWork(Tables tables, Switchboard switchboard, RoomPace pace, RoomWriter writer, RoomBacklog backlog) {
+    public RoomWork(Tables tables, Switchboard switchboard, RoomPace pace, RoomWriter writer, RoomBacklog backlog) {
         this.writer = writer;
         this.backlog = backlog;
         this.tables = tables;
@@ -63,17 +63,17 @@ final class RoomWork {
     }
 
     /** Refuses a stanza if too many are waiting already. */
-    void admit(Stanza stanza, Endpoint sender) throws Refused {
+    public void admit(Stanza stanza, Endpoint sender) throws Refused {
         backlog.admit(stanza, sender);
     }
 
     /** Commits a change after the sender's earlier requests. {@code done} runs when it has been applied. */
-    void change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+    public void change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         inTurn(stanza, sender, decision, done, this::attemptNow);
     }
 
     /** Like {@link #change}, for a request to join a room, which must be admitted first. */
-    void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
+    public void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
         inTurn(
                 stanza,
                 sender,
@@ -92,7 +92,7 @@ final class RoomWork {
      * Like {@link #change}, for changes that affect other users. The change is computed after this node has caught up
      * with joins through other nodes, and {@code done} runs when every reachable node has applied it.
      */
-    void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+    public void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         Runnable told = () -> tables.everywhere().whenComplete((there, lost) -> sender.afterwards(done));
         inTurn(stanza, sender, decision, told, this::catchUp);
     }
@@ -210,7 +210,7 @@ final class RoomWork {
     }
 
     /** Commits a groupchat message immediately, unless an earlier request of its sender is still pending. */
-    void say(Stanza stanza, Endpoint sender, boolean toCrowd, Decision decision) {
+    public void say(Stanza stanza, Endpoint sender, boolean toCrowd, Decision decision) {
         if (turns.containsKey(sender.id())) {
             CompletableFuture<Void> said = new CompletableFuture<>();
             backlog.track(stanza, sender, said);
@@ -224,12 +224,12 @@ final class RoomWork {
     }
 
     /** A part of the handling of a stanza that commits nothing. */
-    interface Step {
+    public interface Step {
         void take() throws Refused;
     }
 
     /** Runs a step immediately, or after the sender's pending requests, on which it may depend. */
-    void inOrder(Stanza stanza, Endpoint sender, Step step) throws Refused {
+    public void inOrder(Stanza stanza, Endpoint sender, Step step) throws Refused {
         if (!turns.containsKey(sender.id())) {
             step.take();
             return;
@@ -298,7 +298,7 @@ final class RoomWork {
         now.complete(null);
     }
 
-    void refuse(Stanza stanza, Endpoint sender, Refused refused) {
+    public void refuse(Stanza stanza, Endpoint sender, Refused refused) {
         Stanza error = sender.willResend() ? null : refused.answer(stanza);
         if (error != null && sender.deliver(error, null) == Endpoint.Delivery.CLOSED) {
             switchboard.route(error, null);

@@ -14,13 +14,13 @@ import org.trestle.cluster.budget.Priority;
  * therefore follows a large event with a command that empties the row, and the last event of a room with one that deletes
  * it. Events thus occupy no memory, and occupants can talk and leave when the budget is full. Thread-safe.
  */
-final class RoomWriter {
-    static final byte[] NO_EVENTS = new Happened(List.of(), Origin.NONE).encode();
+public final class RoomWriter {
+    public static final byte[] NO_EVENTS = new Happened(List.of(), Origin.NONE).encode();
 
     private final Tables tables;
     private final RoomQuota quota;
 
-    RoomWriter(Tables tables, RoomQuota quota) {
+    public RoomWriter(Tables tables, RoomQuota quota) {
         this.tables = tables;
         this.quota = quota;
     }
@@ -30,7 +30,7 @@ final class RoomWriter {
      *
      * @param session the session that asked for the change, or null if a service makes it
      */
-    CompletionStage<Tables.Outcome> admit(
+    public CompletionStage<Tables.Outcome> admit(
             Change change,
             Priority priority,
             @Nullable String session,
@@ -56,12 +56,12 @@ final class RoomWriter {
     }
 
     /** Commits a change that has been admitted, or that needs no memory. */
-    CompletionStage<Tables.Outcome> commit(Change change) {
+    public CompletionStage<Tables.Outcome> commit(Change change) {
         return committed(change, tables.commit(change));
     }
 
     /** Submits the commands that must follow a change which the caller has just submitted, and returns {@code outcome}. */
-    CompletionStage<Tables.Outcome> committed(Change change, CompletionStage<Tables.Outcome> outcome) {
+    public CompletionStage<Tables.Outcome> committed(Change change, CompletionStage<Tables.Outcome> outcome) {
         for (Change.Op op : change.ops()) {
             if (!op.delete() && op.table().equals(RoomBook.EVENTS) && RoomBook.isPassing(op.key())) {
                 // If one of these commands is lost, the next pass of RoomCleanup does the same.

@@ -18,7 +18,7 @@ import org.trestle.xmpp.feature.muc.RoomEvent.Said;
  * the room or lost voice. Each node hides them immediately and then deletes them, so that a node which starts later
  * does not find them.
  */
-final class Unsaid {
+public final class Unsaid {
     private static final Duration AGAIN = Duration.ofSeconds(1);
     private static final int MOST_AT_ONCE = 100;
 
@@ -43,7 +43,7 @@ final class Unsaid {
     }
 
     /** Hides a row that was not broadcast. Runs on the thread that applies the log. */
-    void hide(Row row) {
+    public void hide(Row row) {
         if (!row.key().endsWith("/" + RoomBook.PASSING)) {
             keys.add(row.key());
             plan(Duration.ZERO);
@@ -53,7 +53,7 @@ final class Unsaid {
     /**
      * Hides a row whose sender was not allowed to send it, provided that this node's view of the occupants is reliable.
      */
-    void refused(LiveRoom live, Row row, Said said) {
+    public void refused(LiveRoom live, Row row, Said said) {
         if (isCertain(live, row, said)) {
             hide(row);
         }
