@@ -4,6 +4,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.architecture.House;
 
 final class ArchitectureTest {
+    private static final String MUC = "org.trestle.xmpp.feature.muc";
 
     @Test
     void keepsTheHouseRules() {
@@ -25,6 +26,8 @@ final class ArchitectureTest {
                         "org.trestle.xmpp.jid..",
                         "org.trestle.xmpp.xml..",
                         "org.trestle.xmpp.stanza..")
+                .keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
+                .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance")
                 .keepsOut("org.trestle.xmpp.session..", "org.trestle.xmpp.stream..")
                 .keepsOut("org.trestle.xmpp.route..", "org.trestle.xmpp.stream..", "org.trestle.xmpp.session..")
                 .keepsOut(

@@ -10,7 +10,7 @@ import java.util.List;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesImage;
-import org.trestle.xmpp.feature.muc.RoomBackup;
+import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Writes a backup, row by row: it never has more than one block in memory. */
 final class BackupWriter {

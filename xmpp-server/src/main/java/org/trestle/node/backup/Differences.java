@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.muc.RoomBackup;
+import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /**
  * Finds the writes that make the tables equal to a backup. Both are read once, in the same order. Only the rooms, the

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesImage;
-import org.trestle.xmpp.feature.muc.RoomBackup;
+import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** What going back to a backup would do, for whoever has to decide it. */
 final class Tally {

@@ -28,7 +28,7 @@ import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.Setup;
 import org.trestle.xmpp.feature.jitsi.Setups;
 import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
-import org.trestle.xmpp.feature.muc.RoomServices;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
 import org.trestle.xmpp.session.Setting;
 
 /**

@@ -27,7 +27,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.muc.RoomServices;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
 
 /** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
 public final class CallBridgeCommands implements Capability {

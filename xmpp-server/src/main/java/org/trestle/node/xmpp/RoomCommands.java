@@ -16,8 +16,8 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.Setup;
 import org.trestle.xmpp.feature.jitsi.Setups;
-import org.trestle.xmpp.feature.muc.RoomServices;
-import org.trestle.xmpp.feature.muc.RoomServices.Use;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.RoomServices.Use;
 
 /** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
 public final class RoomCommands {

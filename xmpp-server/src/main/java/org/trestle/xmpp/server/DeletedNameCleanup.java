@@ -15,7 +15,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.feature.muc.AffiliationCleaner;
+import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
 /**

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;

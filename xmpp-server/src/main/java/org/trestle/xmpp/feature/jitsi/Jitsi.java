@@ -1,6 +1,6 @@
 package org.trestle.xmpp.feature.jitsi;
 
-import org.trestle.xmpp.feature.muc.Occupant;
+import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 
 /** One of the small services beside the rooms, the same for all installations. The documentation of the package says how to add one. */

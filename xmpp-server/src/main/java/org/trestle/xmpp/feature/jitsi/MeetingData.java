@@ -8,8 +8,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.muc.Occupant;
 import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 
 /** What one service keeps of each meeting: one row, which ends with the room. Any thread. */

@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.jitsi;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.xmpp.feature.muc.Occupant;
-import org.trestle.xmpp.feature.muc.Role;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.Unwritten;
 import org.trestle.xmpp.stanza.Message;

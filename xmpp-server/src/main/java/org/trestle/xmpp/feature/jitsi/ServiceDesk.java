@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.jitsi;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.Occupant;
 import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;

@@ -13,8 +13,8 @@
  *       org.trestle.xmpp.feature.jitsi.JsonData}), which ends with the room. It only changes the row. Each node hears of that in the order of the log, and tells the people who are connected to it ({@link
  *       org.trestle.xmpp.feature.jitsi.Meetings#tell}): so all read one order, and any node carries on.
  *   <li>What it adds to the rules of meetings (who gets in, what a newcomer reads first, what a room says of itself) are {@link
- *       org.trestle.xmpp.feature.muc.RoomRules} from {@code inMeetings}; when people enter rooms at its own address, from {@code
- *       ownRooms}. What happens in rooms: {@link org.trestle.xmpp.feature.muc.RoomListener}.
+ *       org.trestle.xmpp.feature.muc.model.RoomRules} from {@code inMeetings}; when people enter rooms at its own address, from {@code
+ *       ownRooms}. What happens in rooms: {@link org.trestle.xmpp.feature.muc.model.RoomListener}.
  *   <li>A test with {@code Conference}, like {@code JitsiRoomsTest}: focus and people on several nodes.
  * </ol>
  */

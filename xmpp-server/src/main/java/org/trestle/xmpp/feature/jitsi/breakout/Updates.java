@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.Meetings;
-import org.trestle.xmpp.feature.muc.Occupant;
-import org.trestle.xmpp.feature.muc.RoomListener;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 

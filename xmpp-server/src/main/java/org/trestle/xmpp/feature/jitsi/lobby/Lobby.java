@@ -10,9 +10,9 @@ import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.jitsi.Setup;
 import org.trestle.xmpp.feature.jitsi.breakout.Breakout;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadata;
-import org.trestle.xmpp.feature.muc.Occupant;
-import org.trestle.xmpp.feature.muc.RoomListener;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 

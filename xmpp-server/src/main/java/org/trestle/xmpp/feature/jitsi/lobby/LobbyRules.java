@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.jitsi.lobby;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
-import org.trestle.xmpp.feature.muc.Affiliation;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;

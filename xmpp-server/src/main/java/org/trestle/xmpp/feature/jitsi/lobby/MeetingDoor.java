@@ -7,7 +7,7 @@ import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.breakout.Breakout;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadata;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;

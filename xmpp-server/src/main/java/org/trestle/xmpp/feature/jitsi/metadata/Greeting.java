@@ -9,8 +9,8 @@ import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.feature.jitsi.JsonData;
 import org.trestle.xmpp.feature.jitsi.Meetings;
-import org.trestle.xmpp.feature.muc.Occupant;
-import org.trestle.xmpp.feature.muc.RoomRules;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Stanza;
 

@@ -6,7 +6,7 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
-import org.trestle.xmpp.feature.muc.RoomExtension;
+import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 

@@ -1,0 +1,90 @@
+package org.trestle.xmpp.feature.muc.commit;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Limits the stanzas for rooms that wait on this node for a commit or for earlier stanzas of their sender. A sender with a
+ * large backlog is first slowed down, and then refused. Thread-safe.
+ */
+public final class RoomBacklog {
+    private static final int HEAP_PERCENT = 3;
+    private static final int STANZA_OVERHEAD_BYTES = 512;
+
+    /** A sender whose backlog stays within this is served whatever the others do. */
+    private static final int GUARANTEED_SENDER_BYTES = 8 << 10;
+
+    private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
+    private static final int BACKPRESSURE_SENDER_BYTES = 256 << 10;
+
+    private final Budget budget;
+    private final Map<String, Long> senders = new ConcurrentHashMap<>();
+
+    public RoomBacklog(MeterRegistry registry) {
+        this(NodeMemory.heapPercent(HEAP_PERCENT), registry);
+    }
+
+    RoomBacklog(long limit, MeterRegistry registry) {
+        this.budget = new Budget(Resource.ROOM_REQUESTS, limit, registry);
+    }
+
+    /** The content is held twice, as the stanza and as the command that is made of it. */
+    private static long weight(Stanza stanza) {
+        return STANZA_OVERHEAD_BYTES + stanza.footprint() + (long) stanza.payload().length;
+    }
+
+    /** Refuses a stanza that does not fit into the backlog. */
+    void admit(Stanza stanza, Endpoint sender) throws Refused {
+        long weight = weight(stanza);
+        long waiting = senders.getOrDefault(sender.id(), 0L);
+        if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
+            return;
+        }
+        // A sender that keeps sending despite backpressure is the first to be refused.
+        boolean flooding = waiting > BACKPRESSURE_SENDER_BYTES && sender.priority() != Priority.RESERVED;
+        if (budget.admits(weight, flooding ? Priority.UNAUTHENTICATED : sender.priority())) {
+            return;
+        }
+        if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
+            // A client would not notice that leaving was refused, so it may use the whole budget. Beyond that, a flood
+            // of it ends the session, which leaves all rooms too.
+            if (budget.admits(weight, Priority.RESERVED)
+                    || waiting <= GUARANTEED_LEAVING_BYTES
+                    || sender.priority() == Priority.RESERVED) {
+                return;
+            }
+            sender.overrun();
+        }
+        budget.recordRefusal();
+        throw new Refused(Condition.RESOURCE_CONSTRAINT, "too many requests for rooms are waiting; try again later");
+    }
+
+    /** Charges a stanza until {@code done} completes, and defers its acknowledgement until then. Runs on the sender's loop. */
+    void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
+        sender.until(done);
+        long weight = weight(stanza);
+        budget.acquire(weight);
+        boolean held = senders.merge(sender.id(), weight, Long::sum) > BACKPRESSURE_SENDER_BYTES;
+        if (held) {
+            sender.hold(done);
+        }
+        done.whenComplete((result, failure) -> {
+            senders.computeIfPresent(sender.id(), (id, bytes) -> bytes == weight ? null : bytes - weight);
+            budget.release(weight);
+            if (held) {
+                sender.release(done);
+            }
+        });
+    }
+}

@@ -1,0 +1,191 @@
+package org.trestle.xmpp.feature.muc.maintenance;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.TableKind;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesImage;
+import org.trestle.xmpp.feature.muc.model.Kept;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.store.RoomUpdate;
+
+/**
+ * The rooms in a backup. Only persistent rooms are saved and restored. Temporary rooms, meetings, occupants, and the
+ * subject and history of a room that still exists are live state, which a rollback leaves unchanged.
+ */
+public final class RoomBackup {
+    /** The table with one row for each room. */
+    public static final String ROOMS = RoomBook.ROOMS;
+
+    private final Map<String, Row> savedRooms = new HashMap<>();
+    private final Map<String, List<Row>> savedDetails = new HashMap<>();
+
+    /**
+     * What a rollback has to write.
+     *
+     * @param writes unconditional writes, in order
+     * @param occupiedRooms writes of the rows of rooms that have occupants; use {@link #restoreOccupied} for these
+     */
+    public record Plan(List<Change.Op> writes, List<Change.Op> occupiedRooms) {}
+
+    /** Whether each key of the table begins with the JID of a room. */
+    public static boolean isRoomTable(String table) {
+        return table.equals(ROOMS)
+                || table.equals(RoomBook.EVENTS)
+                || table.equals(RoomBook.OCCUPANTS)
+                || table.startsWith(RoomBook.TABLE_PREFIX);
+    }
+
+    /** Returns the rows of a room table that belong in a backup. */
+    public static Iterator<Row> rowsToSave(TablesImage tables, String table) {
+        Set<String> persistent = persistentRooms(tables);
+        List<Row> rows = new ArrayList<>();
+        tables.rows(table).forEachRemaining(row -> {
+            if (persistent.contains(address(row)) && !isTransient(row)) {
+                rows.add(row);
+            }
+        });
+        return rows.iterator();
+    }
+
+    private static Set<String> persistentRooms(TablesImage tables) {
+        Set<String> persistent = new TreeSet<>();
+        tables.rows(ROOMS).forEachRemaining(row -> {
+            if (Room.decode(row).config().persistent()) {
+                persistent.add(row.key());
+            }
+        });
+        return persistent;
+    }
+
+    private static String address(Row row) {
+        int slash = row.key().indexOf('/');
+        return slash < 0 ? row.key() : row.key().substring(0, slash);
+    }
+
+    private static boolean isTransient(Row row) {
+        return row.table().equals(RoomBook.EVENTS) && row.key().endsWith("/" + RoomBook.PASSING);
+    }
+
+    /** Adds a row of a room table from a backup. Backups of earlier releases also contain temporary rooms. */
+    public void add(Row saved) {
+        if (!saved.table().equals(ROOMS)) {
+            if (!isTransient(saved)) {
+                savedDetails
+                        .computeIfAbsent(address(saved), room -> new ArrayList<>())
+                        .add(saved);
+            }
+        } else if (Room.decode(saved).config().persistent()) {
+            savedRooms.put(saved.key(), saved);
+        }
+    }
+
+    /** Compares the saved rooms with the current ones. */
+    public Plan plan(TablesImage now) {
+        Set<String> addresses = persistentRooms(now);
+        addresses.addAll(savedRooms.keySet());
+        Set<String> occupied = new HashSet<>();
+        now.rows(RoomBook.OCCUPANTS).forEachRemaining(row -> occupied.add(address(row)));
+        Map<String, List<Row>> details = new HashMap<>();
+        for (String table : now.names()) {
+            if (isRoomTable(table) && !table.equals(ROOMS) && TableCatalog.kindOf(table) != TableKind.LIVE_STATE) {
+                now.rows(table)
+                        .forEachRemaining(row -> details.computeIfAbsent(address(row), room -> new ArrayList<>())
+                                .add(row));
+            }
+        }
+        Plan plan = new Plan(new ArrayList<>(), new ArrayList<>());
+        for (String address : addresses) {
+            Row row = now.get(ROOMS, address);
+            planRoom(
+                    plan,
+                    address,
+                    row == null ? null : Room.decode(row),
+                    row != null && occupied.contains(address),
+                    details.getOrDefault(address, List.of()));
+        }
+        return plan;
+    }
+
+    private void planRoom(Plan plan, String address, @Nullable Room current, boolean occupied, List<Row> details) {
+        List<Change.Op> roomWrites = occupied ? plan.occupiedRooms() : plan.writes();
+        Row saved = savedRooms.get(address);
+        if (saved == null) {
+            roomWrites.add(delete(ROOMS, address));
+            if (!occupied) {
+                details.forEach(row -> plan.writes().add(delete(row.table(), row.key())));
+            }
+            return;
+        }
+        Room target = current == null ? Room.decode(saved) : rolledBack(address, current);
+        byte[] encoded = target.encode();
+        if (current == null || !Arrays.equals(encoded, current.encode())) {
+            roomWrites.add(new Change.Op(ROOMS, address, encoded, false, Change.ANY));
+        }
+        // The salt identifies a room from its creation to its end. The history of another room must not be inherited.
+        boolean sameRoom = current != null && current.salt().equals(target.salt());
+        Map<String, Row> surplus = new TreeMap<>();
+        for (Row row : details) {
+            if (isConfiguration(row) || !(sameRoom || (occupied && isTransient(row)))) {
+                surplus.put(row.table() + " " + row.key(), row);
+            }
+        }
+        for (Row row : savedDetails.getOrDefault(address, List.of())) {
+            if (isConfiguration(row) || !(sameRoom || occupied)) {
+                byte[] value = row.table().equals(RoomBook.EVENTS) ? withoutSession(row.value()) : row.value();
+                Row present = surplus.remove(row.table() + " " + row.key());
+                if (present == null || !Arrays.equals(present.value(), value)) {
+                    plan.writes().add(new Change.Op(row.table(), row.key(), value, false, Change.ANY));
+                }
+            }
+        }
+        surplus.values().forEach(row -> plan.writes().add(delete(row.table(), row.key())));
+    }
+
+    private static boolean isConfiguration(Row row) {
+        return TableCatalog.kindOf(row.table()) == TableKind.CONFIGURATION;
+    }
+
+    private static Change.Op delete(String table, String key) {
+        return new Change.Op(table, key, new byte[0], true, Change.ANY);
+    }
+
+    /** Nodes treat a written history row as a new message. Without a session it is neither delivered nor bounced. */
+    private static byte[] withoutSession(byte[] historyRow) {
+        Kept kept = Kept.decode(historyRow);
+        Said said = kept.said();
+        Said detached = new Said(said.nick(), "", said.occupant(), said.id(), said.lang(), said.content(), said.at());
+        return new Kept(detached, kept.sender(), kept.open(), kept.tombstone()).encode();
+    }
+
+    /** A room that the backup does not contain becomes temporary, so it lasts until its occupants have left. */
+    private Room rolledBack(String address, Room current) {
+        Row row = savedRooms.get(address);
+        if (row == null) {
+            return current.config().persistent() ? RoomUpdate.temporary(current) : current;
+        }
+        Room saved = Room.decode(row);
+        Room.Subject subject = current.subject();
+        return subject != null && saved.salt().equals(current.salt()) ? saved.with(subject) : saved;
+    }
+
+    /** Rolls back one room of {@link Plan#occupiedRooms}, in the same log entry as the occupants whom that affects. */
+    public CompletionStage<Void> restoreOccupied(Tables tables, String address) {
+        return RoomUpdate.apply(tables, Runnable::run, address, current -> rolledBack(address, current));
+    }
+}

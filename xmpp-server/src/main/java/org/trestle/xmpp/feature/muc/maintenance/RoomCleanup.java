@@ -1,0 +1,269 @@
+package org.trestle.xmpp.feature.muc.maintenance;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Happened;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.store.RoomLedger;
+import org.trestle.xmpp.feature.muc.store.RoomNames;
+import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.feature.muc.store.RoomUpdate;
+import org.trestle.xmpp.feature.muc.store.RoomWriter;
+import org.trestle.xmpp.jid.BareJid;
+
+/**
+ * Removes what rooms no longer need: empty temporary rooms, the remains of ended rooms, and everything that anonymous users
+ * have left behind. It checks every address periodically, so it also repairs the state that an earlier release has left.
+ * Every node runs it; its changes are conditional, so they take effect once. Thread-safe.
+ */
+public final class RoomCleanup implements AutoCloseable {
+    private static final int MAX_ROOMS_PER_STEP = 100;
+    private static final int MAX_BYTES_PER_STEP = 512 << 10;
+    private static final Duration CONFLICT_DELAY = Duration.ofMillis(200);
+    private static final Duration FAILURE_DELAY = Duration.ofSeconds(2);
+    private static final String PLAIN_NOTICE = RoomRemoval.notice(null, null).toString();
+
+    private final Cluster cluster;
+    private final Tables tables;
+    private final RoomBook book;
+    private final RoomLedger ledger;
+    private final RoomWriter writer;
+    private final Accounts accounts;
+    private final Timers timers;
+    private final TaskMonitor monitor;
+
+    /** Guards {@link #queue}, {@link #running} and {@link #failed}. */
+    private final Object lock = new Object();
+
+    /** The addresses to check. */
+    private final Set<String> queue = new LinkedHashSet<>();
+
+    private boolean running;
+    /** The addresses whose last attempt has failed. The alarm lasts until all of them have succeeded. */
+    private final Set<String> failed = new HashSet<>();
+
+    private volatile boolean closed;
+
+    public RoomCleanup(FeatureSite site, RoomBook book, RoomLedger ledger, RoomWriter writer) {
+        this.cluster = site.cluster();
+        this.tables = cluster.tables();
+        this.book = book;
+        this.ledger = ledger;
+        this.writer = writer;
+        this.accounts = site.accounts();
+        this.timers = site.timers();
+        this.monitor = new TaskMonitor("room-cleanup", site.registry());
+    }
+
+    /** Continues the removal of a room that was too large for one batch. Runs on the thread that applies the log. */
+    public void happened(LiveRoom live, Row events) {
+        if (live.room() != null || tables.get(RoomBook.ROOMS, live.address().toString()) != null) {
+            return;
+        }
+        if (!live.occupants().isEmpty()
+                && Happened.decode(events.value()).events().stream().findFirst().orElse(null)
+                        instanceof RoomEvent.Went went
+                && !went.more().isEmpty()) {
+            live.destroyNotice(went.more());
+        }
+        // The delay lets the writer delete the last event first, which usually leaves nothing to do.
+        enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
+    }
+
+    void check(BareJid room) {
+        enqueue(List.of(room.toString()), Duration.ZERO);
+    }
+
+    void checkAll() {
+        List<String> addresses = ledger.addresses();
+        synchronized (lock) {
+            addresses.addAll(failed); // Another node may have removed them; the alarm must end in that case too.
+            enqueue(addresses, Duration.ZERO);
+        }
+    }
+
+    private void enqueue(List<String> addresses, Duration delay) {
+        synchronized (lock) {
+            queue.addAll(addresses);
+            if (!running && !queue.isEmpty()) {
+                running = true;
+                timers.after(delay, this::step);
+            }
+        }
+    }
+
+    private @Nullable String poll() {
+        synchronized (lock) {
+            Iterator<String> first = queue.iterator();
+            if (!first.hasNext()) {
+                return null;
+            }
+            String address = first.next();
+            first.remove();
+            return address;
+        }
+    }
+
+    private void step() {
+        if (closed || !cluster.serving()) {
+            abandon(); // All addresses are checked when the node serves again.
+            return;
+        }
+        List<CompletableFuture<Duration>> attempts = new ArrayList<>();
+        tables.together(() -> {
+            long bytes = 0;
+            for (int count = 0; count < MAX_ROOMS_PER_STEP && bytes < MAX_BYTES_PER_STEP; count++) {
+                String address = poll();
+                if (address == null) {
+                    break;
+                }
+                bytes += attempt(address, attempts);
+            }
+        });
+        CompletableFuture.allOf(attempts.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> resume(attempts.stream()
+                        .map(CompletableFuture::join)
+                        .max(Comparator.naturalOrder())
+                        .orElse(Duration.ZERO)));
+    }
+
+    private void abandon() {
+        synchronized (lock) {
+            queue.clear();
+            running = false;
+        }
+    }
+
+    private void resume(Duration delay) {
+        synchronized (lock) {
+            running = false;
+            enqueue(List.of(), delay);
+        }
+    }
+
+    /** Submits the next change for an address and returns its size. The attempt completes with the delay of the next step. */
+    private long attempt(String address, List<CompletableFuture<Duration>> attempts) {
+        try {
+            Change change = nextChange(address);
+            if (change == null) {
+                succeeded(address);
+                return 0;
+            }
+            attempts.add(writer.commit(change)
+                    .handle((outcome, failure) -> {
+                        enqueue(List.of(address), Duration.ZERO);
+                        if (failure != null) {
+                            failed(address, failure);
+                            return FAILURE_DELAY;
+                        }
+                        return outcome.applied() ? Duration.ZERO : CONFLICT_DELAY;
+                    })
+                    .toCompletableFuture());
+            return change.ops().stream()
+                    .mapToLong(op -> (long) op.key().length() + op.value().length)
+                    .sum();
+        } catch (RuntimeException internalError) {
+            failed(address, internalError); // The next periodic pass tries again; the other rooms need not wait.
+            return 0;
+        }
+    }
+
+    private void failed(String address, Throwable failure) {
+        synchronized (lock) {
+            failed.add(address);
+            monitor.failed(failure);
+        }
+    }
+
+    private void succeeded(String address) {
+        synchronized (lock) {
+            if (failed.remove(address) && failed.isEmpty()) {
+                monitor.succeeded();
+            }
+        }
+    }
+
+    private @Nullable Change nextChange(String address) {
+        LiveRoom live = book.find(address);
+        if (tables.get(RoomBook.ROOMS, address) == null) {
+            String notice = live == null ? null : live.destroyNotice();
+            return RoomRemoval.remains(tables, address, notice == null ? PLAIN_NOTICE : notice);
+        }
+        Room room = live == null ? null : live.room();
+        if (live == null || room == null) {
+            return null; // The room has just been created, and this node has not decoded it yet.
+        }
+        ledger.review(address);
+        Change.Builder change = Change.of();
+        if (book.isLeftOver(live)) {
+            // A concurrent join rewrites the room's row, so only one of the two changes applies.
+            book.delete(change, live, room);
+            book.tell(change, live, List.of());
+            return change.build();
+        }
+        Room cleaned = withoutAnonymousLeftovers(address, room);
+        if (!cleaned.equals(room)) {
+            book.put(change, live, cleaned);
+            return change.build();
+        }
+        List<Row> names = new ArrayList<>(tables.rows(RoomNames.TABLE, address + "/"));
+        names.removeIf(row -> !isEndedAnonymous(row.key().substring(address.length() + 1)));
+        if (RoomRemoval.deleteRows(change, names) > 0) {
+            return change.build();
+        }
+        Row events = tables.get(RoomBook.EVENTS, address + "/" + RoomBook.PASSING);
+        return events == null || events.value().length <= RoomTariff.MAX_STORED_EVENT_BYTES
+                ? null
+                : change.put(events.table(), events.key(), RoomWriter.NO_EVENTS).build();
+    }
+
+    /** Removes the affiliations of ended anonymous sessions, and makes a room temporary if no account has a stake in it. */
+    private Room withoutAnonymousLeftovers(String address, Room room) {
+        List<String> ended = room.affiliations().keySet().stream()
+                .filter(this::isEndedAnonymous)
+                .toList();
+        Room cleaned = ended.isEmpty() ? room : room.with(ended, Affiliation.NONE);
+        return room.config().persistent() && !belongsToAnAccount(address, room)
+                ? RoomUpdate.temporary(cleaned)
+                : cleaned;
+    }
+
+    private boolean belongsToAnAccount(String address, Room room) {
+        String creator = RoomTariff.creator(tables, address, null);
+        return (creator != null && !accounts.isAnonymous(creator))
+                || room.affiliations().entrySet().stream()
+                        .anyMatch(each -> each.getValue() == Affiliation.OWNER
+                                ? !accounts.isAnonymous(each.getKey())
+                                : each.getValue().atLeast(Affiliation.MEMBER) && accounts.exists(each.getKey()));
+    }
+
+    private boolean isEndedAnonymous(String jid) {
+        return accounts.isAnonymous(jid) && cluster.directory().bindings(jid).isEmpty();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

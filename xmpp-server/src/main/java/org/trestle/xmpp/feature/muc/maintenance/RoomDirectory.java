@@ -1,0 +1,166 @@
+package org.trestle.xmpp.feature.muc.maintenance;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.state.Memory;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomConfig;
+import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.store.RoomLimits;
+import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.jid.BareJid;
+
+/**
+ * Lists, describes and destroys rooms for operators. It uses only the replicated tables, so it also works on a node where
+ * XMPP is disabled. Listing reads every row of every room and must not run on an event loop.
+ */
+public record RoomDirectory(Tables tables) {
+    /**
+     * One room.
+     *
+     * @param bytes what its rows occupy in the replicated state
+     * @param creator the user who is charged for it; null if there is none
+     */
+    public record Summary(
+            String address,
+            long bytes,
+            int occupants,
+            boolean persistent,
+            @Nullable String creator) {}
+
+    /** The bytes and rows of one room in one table. */
+    public record Part(String table, int rows, long bytes) {}
+
+    public record Member(String jid, String affiliation) {}
+
+    public record Details(
+            Summary summary,
+            String name,
+            boolean listed,
+            boolean membersOnly,
+            boolean passwordProtected,
+            int maxOccupants,
+            List<Part> parts,
+            List<Member> affiliations,
+            List<Occupant> occupants) {}
+
+    /** Returns the rooms of one domain, or of all if it is null, the largest first. */
+    public List<Summary> list(@Nullable String domain) {
+        TablesImage image = tables.image();
+        Map<String, Long> bytes = new HashMap<>();
+        Map<String, Integer> occupants = new HashMap<>();
+        for (String table : image.names()) {
+            if (RoomBook.holdsRooms(table)) {
+                image.rows(table).forEachRemaining(row -> {
+                    String address = RoomBook.roomOf(row.key());
+                    bytes.merge(address, Memory.of(row), Long::sum);
+                    occupants.merge(address, table.equals(RoomBook.OCCUPANTS) ? 1 : 0, Integer::sum);
+                });
+            }
+        }
+        List<Summary> rooms = new ArrayList<>();
+        image.rows(RoomBook.ROOMS).forEachRemaining(row -> {
+            String address = row.key();
+            if (domain == null || address.endsWith("@" + domain)) {
+                rooms.add(summary(
+                        address,
+                        Room.decode(row),
+                        bytes.getOrDefault(address, 0L),
+                        occupants.getOrDefault(address, 0)));
+            }
+        });
+        rooms.sort(Comparator.comparingLong(Summary::bytes).reversed().thenComparing(Summary::address));
+        return rooms;
+    }
+
+    private Summary summary(String address, Room room, long bytes, int occupants) {
+        String creator = RoomTariff.creator(tables, address, room);
+        return new Summary(
+                address, bytes, occupants, room.config().persistent(), address.equals(creator) ? null : creator);
+    }
+
+    /** Returns null if there is no such room. */
+    public @Nullable Details describe(BareJid jid) {
+        String address = jid.toString();
+        Row row = tables.get(RoomBook.ROOMS, address);
+        if (row == null) {
+            return null;
+        }
+        List<Part> parts = new ArrayList<>();
+        for (String table : tables.names()) {
+            if (RoomBook.holdsRooms(table)) {
+                List<Row> rows = RoomRemoval.rows(tables, table, address);
+                if (!rows.isEmpty()) {
+                    parts.add(new Part(
+                            table,
+                            rows.size(),
+                            rows.stream().mapToLong(Memory::of).sum()));
+                }
+            }
+        }
+        Room room = Room.decode(row);
+        RoomConfig config = room.config();
+        List<Occupant> occupants = RoomRemoval.occupants(tables, address);
+        int limit = RoomLimits.maxOccupants(tables);
+        return new Details(
+                summary(address, room, parts.stream().mapToLong(Part::bytes).sum(), occupants.size()),
+                config.name(),
+                config.listed(),
+                config.membersOnly(),
+                !config.password().isEmpty(),
+                config.most() > 0 ? Math.min(config.most(), limit) : limit,
+                parts,
+                room.affiliations().entrySet().stream()
+                        .map(each -> new Member(each.getKey(), each.getValue().word()))
+                        .toList(),
+                occupants);
+    }
+
+    /**
+     * Returns the next change that destroys a room, or null when nothing is left of it. The caller commits the changes one
+     * by one until it gets null; a refused change is simply computed again.
+     *
+     * @param identity from {@link #identity}; a new room at the same address is left alone
+     */
+    public @Nullable Change nextDestructionStep(BareJid jid, String identity, @Nullable String reason) {
+        String address = jid.toString();
+        String notice = RoomRemoval.notice(reason, null).toString();
+        Row row = tables.get(RoomBook.ROOMS, address);
+        if (row == null) {
+            return RoomRemoval.remains(tables, address, notice);
+        }
+        if (!Room.decode(row).identity().equals(identity)) {
+            return null;
+        }
+        Change.Builder change = Change.of().delete(RoomBook.ROOMS, address, row.version());
+        RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
+        RoomRemoval.evict(change, address, RoomRemoval.occupants(tables, address), notice);
+        return change.build();
+    }
+
+    /** Returns a value that distinguishes the room from later rooms at its address, or null if there is no such room. */
+    public @Nullable String identity(BareJid jid) {
+        Row row = tables.get(RoomBook.ROOMS, jid.toString());
+        return row == null ? null : Room.decode(row).identity();
+    }
+
+    /** Returns the number of occupants that a room may have. */
+    public int maxOccupants() {
+        return RoomLimits.maxOccupants(tables);
+    }
+
+    /** Returns the number of persistent rooms that an account may create. */
+    public int maxPersistentRooms() {
+        return RoomLimits.maxPersistentRooms(tables);
+    }
+}

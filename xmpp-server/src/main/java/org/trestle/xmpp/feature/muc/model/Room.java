@@ -1,0 +1,151 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.xmpp.jid.Jid;
+
+/**
+ * The stored state of a room, without its occupants.
+ *
+ * @param affiliations the affiliations by bare JID; a user without an entry has none
+ * @param locked true until the owner has submitted the initial configuration (XEP-0045 10.1)
+ * @param salt makes the occupant IDs (XEP-0421) specific to this room
+ * @param version the version of the row from which this value derives; a write is conditional on that version
+ */
+public record Room(
+        RoomConfig config,
+        Privacy privacy,
+        Map<String, Affiliation> affiliations,
+        boolean locked,
+        String salt,
+        @Nullable Subject subject,
+        long version) {
+
+    /**
+     * The current subject.
+     *
+     * @param nick the nickname of the occupant who set it
+     * @param at the time of the change, in milliseconds since the epoch
+     */
+    public record Subject(String nick, byte[] content, long at) {}
+
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** This many affiliations fit into one row with a safety margin. */
+    public static final int MOST_AFFILIATIONS = 5000;
+
+    public Room {
+        affiliations = Collections.unmodifiableMap(new LinkedHashMap<>(affiliations));
+    }
+
+    public Affiliation affiliation(Jid who) {
+        Affiliation own = affiliations.get(who.bare().toString());
+        if (own != null) {
+            return own;
+        }
+        // XEP-0045 9.2: the ban of a domain applies to all of its users who have no affiliation of their own.
+        return affiliations.get(who.domain()) == Affiliation.OUTCAST ? Affiliation.OUTCAST : Affiliation.NONE;
+    }
+
+    /** Returns whether the user's affiliation allows it to be in the room, regardless of how it joined. */
+    public boolean admits(Jid who) {
+        Affiliation affiliation = affiliation(who);
+        return affiliation != Affiliation.OUTCAST && (!config.membersOnly() || affiliation.atLeast(Affiliation.MEMBER));
+    }
+
+    public Room with(RoomConfig other) {
+        return new Room(other, privacy, affiliations, false, salt, subject, version);
+    }
+
+    public Room with(Privacy other) {
+        return new Room(config, other, affiliations, locked, salt, subject, version);
+    }
+
+    public Room with(Subject other) {
+        return new Room(config, privacy, affiliations, locked, salt, other, version);
+    }
+
+    public Room with(String account, Affiliation affiliation) {
+        return with(List.of(account), affiliation);
+    }
+
+    public Room with(Collection<String> accounts, Affiliation affiliation) {
+        Map<String, Affiliation> all = new LinkedHashMap<>(affiliations);
+        if (affiliation == Affiliation.NONE) {
+            accounts.forEach(all::remove);
+        } else {
+            accounts.forEach(account -> all.put(account, affiliation));
+        }
+        return new Room(config, privacy, all, locked, salt, subject, version);
+    }
+
+    public boolean isLastOwner(String account) {
+        return affiliations.get(account) == Affiliation.OWNER
+                && affiliations.values().stream()
+                                .filter(each -> each == Affiliation.OWNER)
+                                .count()
+                        == 1;
+    }
+
+    public String idOf(Jid who) {
+        return OccupantIds.of(salt, who);
+    }
+
+    /** Returns an unguessable ID of this room, which reveals nothing about the occupant IDs. */
+    public String identity() {
+        return UUID.nameUUIDFromBytes(("identity " + salt).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    public byte[] encode() {
+        return FORMAT.write(out -> {
+            config.write(out);
+            out.writeBoolean(locked);
+            out.writeUTF(salt);
+            out.writeInt(affiliations.size());
+            for (Map.Entry<String, Affiliation> each : affiliations.entrySet()) {
+                out.writeUTF(each.getKey());
+                out.writeUTF(each.getValue().word());
+            }
+            out.writeBoolean(subject != null);
+            if (subject != null) {
+                out.writeUTF(subject.nick());
+                out.writeLong(subject.at());
+                out.writeInt(subject.content().length);
+                out.write(subject.content());
+            }
+            privacy.write(out); // This must come last: rows of older releases end before it.
+        });
+    }
+
+    public static Room decode(Row row) {
+        return FORMAT.read(row.value(), in -> {
+            RoomConfig config = RoomConfig.read(in);
+            boolean locked = in.readBoolean();
+            String salt = in.readUTF();
+            Map<String, Affiliation> affiliations = new LinkedHashMap<>();
+            for (int count = in.readInt(); count > 0; count--) {
+                String account = in.readUTF();
+                Affiliation affiliation = Affiliation.of(in.readUTF());
+                affiliations.put(account, affiliation == null ? Affiliation.NONE : affiliation);
+            }
+            Subject subject = null;
+            if (in.readBoolean()) {
+                String nick = in.readUTF();
+                long at = in.readLong();
+                subject = new Subject(nick, in.readNBytes(in.readInt()), at);
+            }
+            Privacy privacy = in.available() > 0 ? Privacy.read(in) : Privacy.DEFAULT;
+            return new Room(config, privacy, affiliations, locked, salt, subject, row.version());
+        });
+    }
+}

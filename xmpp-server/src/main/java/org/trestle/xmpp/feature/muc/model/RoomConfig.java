@@ -1,0 +1,95 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+
+/**
+ * The settings that owners configure for a room (XEP-0045 10.2).
+ *
+ * @param language the language of the discussion (RFC 5646), or empty
+ * @param persistent whether the room survives when its last occupant leaves
+ * @param listed whether the room is listed in service discovery
+ * @param membersOnly whether only members may join
+ * @param moderated whether non-members join as visitors
+ * @param open whether all occupants see real JIDs, not only moderators
+ * @param invites whether participants may invite, not only administrators
+ * @param subjects whether participants may change the subject, not only moderators
+ * @param password the password, or empty if there is none
+ * @param most the maximum number of occupants; 0 if the owner has set no limit
+ * @param history the maximum number of messages that a joining user receives
+ */
+public record RoomConfig(
+        String name,
+        String description,
+        String language,
+        boolean persistent,
+        boolean listed,
+        boolean membersOnly,
+        boolean moderated,
+        boolean open,
+        boolean invites,
+        boolean subjects,
+        String password,
+        int most,
+        int history) {
+    public static final int MOST_HISTORY = 50;
+
+    public static final RoomConfig DEFAULT =
+            new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
+
+    /** The initial configuration of a meeting room: temporary, hidden and non-anonymous. */
+    public static final RoomConfig MEETING =
+            new RoomConfig("", "", "", false, false, false, false, true, true, false, "", 0, 20);
+
+    /** Returns this configuration with the settings that are fixed for meeting rooms. */
+    public RoomConfig ofMeeting() {
+        return new RoomConfig(
+                name,
+                description,
+                language,
+                false,
+                false,
+                membersOnly,
+                false,
+                true,
+                invites,
+                subjects,
+                password,
+                most,
+                history);
+    }
+
+    public void write(DataOutputStream out) throws IOException {
+        out.writeUTF(name);
+        out.writeUTF(description);
+        out.writeUTF(language);
+        out.writeBoolean(persistent);
+        out.writeBoolean(listed);
+        out.writeBoolean(membersOnly);
+        out.writeBoolean(moderated);
+        out.writeBoolean(open);
+        out.writeBoolean(invites);
+        out.writeBoolean(subjects);
+        out.writeUTF(password);
+        out.writeInt(most);
+        out.writeInt(history);
+    }
+
+    static RoomConfig read(DataInputStream in) throws IOException {
+        return new RoomConfig(
+                in.readUTF(),
+                in.readUTF(),
+                in.readUTF(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readUTF(),
+                in.readInt(),
+                in.readInt());
+    }
+}

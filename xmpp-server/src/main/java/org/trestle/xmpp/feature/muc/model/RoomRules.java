@@ -1,0 +1,159 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * The ways in which the rooms of a service differ from plain XEP-0045. The methods may be called on any thread,
+ * including the one that applies the log, and must not block.
+ *
+ * <p>A result that affects a change must derive from the replicated state. The method is called again if the change
+ * conflicts with another one.
+ */
+public interface RoomRules {
+    /** Plain XEP-0045 behavior. */
+    RoomRules USUAL = new RoomRules() {};
+
+    /**
+     * Returns whether each room serves one meeting. Such a room is unlocked from the start, non-anonymous, unlisted and
+     * closed to queries from outside. It is deleted with its history when the last occupant leaves.
+     */
+    default boolean areMeetings() {
+        return false;
+    }
+
+    /** Returns the error if the user may not create the room, and otherwise null. */
+    default @Nullable StanzaError founding(BareJid room, Jid founder) {
+        return null;
+    }
+
+    /** Adds further writes, to the {@code of-room.*} tables, to the change that creates a room. */
+    default void founded(Change.Builder change, BareJid room, long now) {}
+
+    /** Returns the initial subject of a new room, or null if there is none. */
+    default @Nullable String subject(BareJid room) {
+        return null;
+    }
+
+    /** Returns whether an empty room is kept because users are expected to return. */
+    default boolean isAwaited(BareJid room) {
+        return false;
+    }
+
+    /** Returns the error if the user may not use this nickname, and otherwise null. */
+    default @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
+        return null;
+    }
+
+    /**
+     * Returns whether the user is a service account, which owns every room, needs no password and does not count
+     * towards the occupant limit.
+     */
+    default boolean isHelper(Jid who) {
+        return false;
+    }
+
+    /** Returns whether the meeting depends on this user, so that no occupant may kick or demote it. */
+    default boolean isNeeded(Jid who) {
+        return false;
+    }
+
+    /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
+    default @Nullable Affiliation affiliation(BareJid room, Jid who) {
+        return null;
+    }
+
+    /** Returns the error to send to a user whose join was refused with {@code why}. */
+    default StanzaError refusal(BareJid room, Presence newcomer, StanzaError why) {
+        return why;
+    }
+
+    /** Returns the content of a message or presence for a room without the elements that these rules reserve for the server. */
+    default Payload withoutReserved(Stanza stanza) {
+        return stanza.content();
+    }
+
+    /** Returns the content of an occupant's presence with the elements that the server adds. */
+    default byte[] presence(BareJid room, Jid who, byte[] said) {
+        return said;
+    }
+
+    /** Returns the elements that are added only to the occupant's self-presence. */
+    default List<Element> ownPresence(Occupant who) {
+        return List.of();
+    }
+
+    /** Returns the error if the occupant may not send this request to another occupant, and otherwise null. */
+    default @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
+        return null;
+    }
+
+    /** Returns an occupant's groupchat message with the elements that the server adds. */
+    default Message message(Occupant who, Message said) {
+        return said;
+    }
+
+    /** Returns whether {@code receiver} gets the presence and messages of {@code other}. */
+    default boolean sees(BareJid room, Jid receiver, Jid other) {
+        return true;
+    }
+
+    /**
+     * Adds further writes to a change that turns members-only on or off. The returned elements are broadcast in the
+     * name of the occupant who made the change.
+     */
+    default List<Element> configured(Change.Builder change, BareJid room, boolean membersOnly) {
+        return List.of();
+    }
+
+    /** Returns the elements that are broadcast in the inviter's name when this user is invited. */
+    default List<Element> invited(BareJid room, Jid whom) {
+        return List.of();
+    }
+
+    /**
+     * Returns additional fields, such as {@code muc#roominfo_meetingId}, for the room's service discovery information
+     * and its configuration form.
+     */
+    default Map<String, String> fields(BareJid room) {
+        return Map.of();
+    }
+
+    /**
+     * Returns whether the main room to which this room belongs has a lobby. This room then also advertises itself as
+     * members-only.
+     */
+    default boolean isBehindDoor(BareJid room) {
+        return false;
+    }
+
+    /** Returns additional features that the service advertises. */
+    default List<String> features() {
+        return List.of();
+    }
+
+    /** Handles a message to the service itself. Returns false if the service does not accept it. */
+    default boolean takes(Message message, Endpoint sender) {
+        return false;
+    }
+
+    /**
+     * Returns the stanzas that a joining occupant receives before its self-presence. Called on the nodes that deliver
+     * to its session.
+     */
+    default List<Stanza> greeting(BareJid room, Occupant newcomer) {
+        return List.of();
+    }
+}

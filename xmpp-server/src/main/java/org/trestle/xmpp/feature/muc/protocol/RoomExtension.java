@@ -1,0 +1,62 @@
+package org.trestle.xmpp.feature.muc.protocol;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * The behavior that a XEP adds to all rooms, regardless of their {@link RoomRules}. The methods run on the requester's
+ * event loop and must not block.
+ */
+public interface RoomExtension {
+    /** Returns the features that every room advertises. */
+    default List<String> features() {
+        return List.of();
+    }
+
+    /** Returns the features that every room service advertises. */
+    default List<String> serviceFeatures() {
+        return List.of();
+    }
+
+    /** Returns additional fields for the room's service discovery information (XEP-0128). */
+    default List<Field> fields(BareJid room) {
+        return List.of();
+    }
+
+    /** Returns whether {@link #take} handles an IQ request to a room with this child element. */
+    default boolean wants(Iq.Type type, Element request) {
+        return false;
+    }
+
+    /** Handles a request, and replies through {@link RoomQuery#read} or {@link RoomQuery#change}. */
+    default void take(RoomQuery query) throws Refused {}
+
+    /**
+     * Returns whether the room itself replies with a result when an occupant sends this request to its own occupant
+     * JID.
+     */
+    default boolean confirms(Element request) {
+        return false;
+    }
+
+    /**
+     * Refuses a message that must not pass through a room. This is called for every message, so it should avoid
+     * parsing.
+     */
+    default void screen(Message message) throws Refused {}
+
+    /**
+     * Returns additional elements for an invitation that the room forwards. {@code invite} is the element that the
+     * inviter sent.
+     */
+    default List<Element> invitation(BareJid room, Element invite, @Nullable String password) {
+        return List.of();
+    }
+}

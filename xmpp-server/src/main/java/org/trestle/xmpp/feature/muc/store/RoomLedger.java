@@ -1,0 +1,244 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.model.Kept;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Payer;
+import org.trestle.xmpp.jid.Jid;
+
+/**
+ * Sums the charges of all rows of rooms by room, payer and pool. Each node derives the sums from the replicated tables, and
+ * adds the changes that it has submitted but not yet applied. Thread-safe.
+ */
+public final class RoomLedger {
+    /** What one payer is charged. {@code bytes} does not include {@code historyBytes}. */
+    record Usage(long bytes, long historyBytes, int rooms, int persistentRooms) {
+        static final Usage NONE = new Usage(0, 0, 0, 0);
+
+        Usage plus(Charge charge, int sign) {
+            Kind kind = charge.kind();
+            long amount = sign * charge.bytes();
+            return new Usage(
+                    bytes + (kind == Kind.HISTORY ? 0 : amount),
+                    historyBytes + (kind == Kind.HISTORY ? amount : 0),
+                    rooms + (kind == Kind.TEMPORARY_ROOM || kind == Kind.PERSISTENT_ROOM ? sign : 0),
+                    persistentRooms + (kind == Kind.PERSISTENT_ROOM ? sign : 0));
+        }
+    }
+
+    public record RowId(String table, String key) {}
+
+    /** The rows of one address. They may outlive the room until the cleanup has removed them. */
+    private static final class Entry {
+        final Map<RowId, Charge> rows = new HashMap<>();
+        Payer payer;
+        boolean meeting;
+        long historyBytes;
+
+        Entry(Payer payer, boolean meeting) {
+            this.payer = payer;
+            this.meeting = meeting;
+        }
+    }
+
+    /** A caller holds this lock to combine several calls. */
+    final Object lock = new Object();
+
+    private final Tables tables;
+    private final RoomBook book;
+    private final RoomTariff tariff;
+    private final Map<String, Entry> rooms = new HashMap<>();
+    private final Map<Payer, Usage> payers = new HashMap<>();
+    private final Map<RoomPool, Long> pools = new EnumMap<>(RoomPool.class);
+
+    public RoomLedger(Tables tables, RoomBook book, RoomTariff tariff) {
+        this.tables = tables;
+        this.book = book;
+        this.tariff = tariff;
+    }
+
+    /** Must be called after {@link RoomBook#follow}, because the ledger reads the rooms that the store has decoded. */
+    public Subscription follow() {
+        List<Subscription> watches = new ArrayList<>();
+        for (String table : TableCatalog.names()) {
+            if (RoomBook.holdsRooms(table)) {
+                watches.add(tables.watch(table, (before, after) -> {
+                    Row row = after == null ? before : after;
+                    if (row != null) {
+                        changed(new RowId(table, row.key()));
+                    }
+                }));
+                tables.rows(table).forEach(row -> changed(new RowId(table, row.key())));
+            }
+        }
+        return () -> watches.forEach(Subscription::close);
+    }
+
+    private void changed(RowId id) {
+        synchronized (lock) {
+            String address = RoomBook.roomOf(id.key());
+            Entry entry =
+                    rooms.computeIfAbsent(address, absent -> new Entry(payerOf(address), tariff.isMeeting(address)));
+            if (id.table().equals(RoomBook.ROOMS) || id.table().equals(RoomTariff.CREATORS)) {
+                review(address);
+            }
+            update(address, entry, id);
+            if (entry.rows.isEmpty()) {
+                rooms.remove(address);
+            }
+        }
+    }
+
+    /** Charges all rows of a room again if its payer or the rules of its domain have changed. */
+    public void review(String address) {
+        synchronized (lock) {
+            Entry entry = rooms.get(address);
+            if (entry == null || tables.get(RoomBook.ROOMS, address) == null) {
+                return;
+            }
+            Payer payer = payerOf(address);
+            boolean meeting = tariff.isMeeting(address);
+            if (!payer.equals(entry.payer) || meeting != entry.meeting) {
+                entry.payer = payer;
+                entry.meeting = meeting;
+                List<RowId> ids = new ArrayList<>(entry.rows.keySet());
+                // The history is charged like the occupants who wrote it, so they go first.
+                ids.sort(Comparator.comparing(id -> !id.table().equals(RoomBook.OCCUPANTS)));
+                ids.forEach(id -> update(address, entry, id));
+            }
+        }
+    }
+
+    private Payer payerOf(String address) {
+        return tariff.ofRoom(address, book.room(address));
+    }
+
+    /** Reads the row as it is now, so notifications and the initial scan may overlap in any order. */
+    private void update(String address, Entry entry, RowId id) {
+        Row row = tables.get(id.table(), id.key());
+        Charge now = row == null ? null : price(address, entry, row);
+        Charge before = now == null ? entry.rows.remove(id) : entry.rows.put(id, now);
+        if (before != null) {
+            add(before, -1);
+            entry.historyBytes -= before.kind() == Kind.HISTORY ? before.bytes() : 0;
+        }
+        if (now != null) {
+            add(now, 1);
+            entry.historyBytes += now.kind() == Kind.HISTORY ? now.bytes() : 0;
+        }
+    }
+
+    private Charge price(String address, Entry entry, Row row) {
+        return switch (row.table()) {
+            case RoomBook.OCCUPANTS ->
+                tariff.occupant(
+                        row.key(),
+                        row.value(),
+                        tariff.ofUser(address, Occupant.decode("", row).jid()));
+            case RoomBook.EVENTS ->
+                RoomBook.isPassing(row.key())
+                        ? new Charge(entry.payer, Kind.OTHER, 0)
+                        : RoomTariff.history(row.key(), row.value().length, author(address, entry, row));
+            case RoomBook.ROOMS -> {
+                Room room = book.room(address);
+                yield RoomTariff.room(
+                        row.key(), row.value(), room != null && room.config().persistent(), entry.payer);
+            }
+            default -> RoomTariff.other(row.key(), row.value(), entry.payer);
+        };
+    }
+
+    private Payer author(String address, Entry entry, Row message) {
+        Kept kept = Kept.decode(message.value());
+        Occupant speaker = book.occupant(address, kept.said().session());
+        Charge seat =
+                speaker == null ? null : entry.rows.get(new RowId(RoomBook.OCCUPANTS, address + "/" + speaker.place()));
+        if (seat != null) {
+            return seat.payer(); // This is the usual case, and it avoids parsing a JID for each message.
+        }
+        Jid sender = kept.sender().isEmpty() ? null : Jid.parse(kept.sender());
+        return sender == null ? entry.payer : tariff.ofUser(address, sender);
+    }
+
+    /** Adds a charge if {@code sign} is 1, and removes it if it is -1. */
+    void add(Charge charge, int sign) {
+        synchronized (lock) {
+            pools.merge(charge.payer().pool(), sign * charge.bytes(), Long::sum);
+            Usage now = usage(charge.payer()).plus(charge, sign);
+            if (now.equals(Usage.NONE)) {
+                payers.remove(charge.payer());
+            } else {
+                payers.put(charge.payer(), now);
+            }
+        }
+    }
+
+    public long used(RoomPool pool) {
+        synchronized (lock) {
+            return pools.getOrDefault(pool, 0L);
+        }
+    }
+
+    Usage usage(Payer payer) {
+        synchronized (lock) {
+            return payers.getOrDefault(payer, Usage.NONE);
+        }
+    }
+
+    @Nullable
+    Charge charge(String table, String key) {
+        synchronized (lock) {
+            Entry entry = rooms.get(RoomBook.roomOf(key));
+            return entry == null ? null : entry.rows.get(new RowId(table, key));
+        }
+    }
+
+    Payer payer(String room) {
+        synchronized (lock) {
+            Entry entry = rooms.get(room);
+            return entry == null ? payerOf(room) : entry.payer;
+        }
+    }
+
+    long historyBytes(String room) {
+        synchronized (lock) {
+            Entry entry = rooms.get(room);
+            return entry == null ? 0 : entry.historyBytes;
+        }
+    }
+
+    /** Returns every address that has a row in any table of rooms. */
+    public List<String> addresses() {
+        synchronized (lock) {
+            return new ArrayList<>(rooms.keySet());
+        }
+    }
+
+    /** Returns the charges of one pool by row. */
+    public Map<RowId, Charge> charges(RoomPool pool) {
+        synchronized (lock) {
+            Map<RowId, Charge> charges = new HashMap<>();
+            for (Entry entry : rooms.values()) {
+                entry.rows.forEach((id, charge) -> {
+                    if (charge.payer().pool() == pool) {
+                        charges.put(id, charge);
+                    }
+                });
+            }
+            return charges;
+        }
+    }
+}

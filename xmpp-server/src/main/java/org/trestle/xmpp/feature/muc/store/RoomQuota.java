@@ -1,0 +1,334 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.store.RoomLedger.Usage;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomTariff.Payer;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Decides whether a change of a room fits into the limits of its payers and their pools. The decision is made from the rows
+ * that the change writes, so it covers every kind of request. A change that needs no more memory is always admitted; that
+ * includes leaving and talking. Thread-safe.
+ */
+public final class RoomQuota {
+    /** Large payers and the history may fill a pool up to this percentage. */
+    public static final int OPTIONAL_PERCENT = 70;
+
+    /** New occupants and rooms may fill a pool up to this percentage. The rest is kept for presence updates. */
+    private static final int NEWCOMER_PERCENT = 90;
+
+    /** Call bridges and the Jitsi focus may use any pool until all pools together reach this percentage. */
+    private static final int RESERVED_PERCENT = 95;
+
+    // A payer that stays within these amounts is an ordinary user, and is served after the large ones are refused.
+    public static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
+    private static final int SMALL_ACCOUNT_BYTES = 128 << 10;
+    private static final int SMALL_OCCUPANT_ROW_BYTES = 4 << 10;
+
+    private static final int MAX_ANONYMOUS_BYTES = 320 << 10;
+    private static final int MAX_MEETING_BYTES = 1 << 20;
+    private static final int MAX_ANONYMOUS_HISTORY_MESSAGE_BYTES = 16 << 10;
+
+    /** Applies until every member has recorded the size of its heap. */
+    private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
+
+    private final Cluster cluster;
+    private final RoomBook book;
+    private final RoomTariff tariff;
+    private final RoomLedger ledger;
+    private final Map<RoomPool, Counter> refusals = new EnumMap<>(RoomPool.class);
+
+    /** The joins that this node has submitted but not yet applied, by room. Guarded by the ledger's lock. */
+    private final Map<String, Integer> pendingJoins = new HashMap<>();
+
+    /** Whether the cluster has feature level 5. It is cached because every message needs it. */
+    private volatile boolean ownShare;
+
+    private volatile Consumer<RoomPool> pressure = pool -> {};
+
+    public RoomQuota(Cluster cluster, RoomBook book, RoomTariff tariff, RoomLedger ledger, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.book = book;
+        this.tariff = tariff;
+        this.ledger = ledger;
+        for (RoomPool pool : RoomPool.values()) {
+            refusals.put(pool, Budget.observe(pool.resource, () -> ledger.used(pool), () -> limit(pool), registry));
+        }
+    }
+
+    public Subscription follow() {
+        Runnable readLevel = () -> ownShare = cluster.level() >= Cluster.RESOURCE_LIMITS;
+        Subscription members = cluster.tables().watch("cluster", (before, after) -> readLevel.run());
+        readLevel.run();
+        return members;
+    }
+
+    /** Returns the bytes of all pools together, which follow the heaps of the members and the rest of the state. */
+    private long capacity() {
+        long share = cluster.tables().use(Resource.STATE_ROOMS).limit();
+        // Below feature level 5 the share counts rows only, and charges are about twice as large as the rows.
+        return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
+    }
+
+    /** The listener is called whenever a request finds its pool filled beyond {@link #OPTIONAL_PERCENT}. It must not block. */
+    public void onPressure(Consumer<RoomPool> listener) {
+        pressure = listener;
+    }
+
+    /** Returns the bytes that a pool may use while the other pools keep their current sizes and their guarantees. */
+    public long limit(RoomPool pool) {
+        long percent = capacity() / 100;
+        long left = 100 * percent;
+        for (RoomPool other : RoomPool.values()) {
+            left -= other == pool ? 0 : Math.max(ledger.used(other), other.minPercent * percent);
+        }
+        return Math.max(pool.minPercent * percent, Math.min(pool.maxPercent * percent, left));
+    }
+
+    private long limit(Payer payer, String room) {
+        return switch (payer.pool()) {
+            case ANONYMOUS, MEETINGS -> payer.name().equals(room) ? MAX_MEETING_BYTES : MAX_ANONYMOUS_BYTES;
+            case ACCOUNTS -> capacity() / 8;
+            case RESERVED -> capacity() / 4;
+        };
+    }
+
+    public void recordRefusal(RoomPool pool) {
+        Objects.requireNonNull(refusals.get(pool)).increment();
+    }
+
+    /** Refuses, and raises the alarm of the user's pool, if {@code exceeded}. */
+    void refuseIf(boolean exceeded, LiveRoom live, Jid user, String reason) throws Refused {
+        if (exceeded) {
+            throw refusal(tariff.ofUser(live.address().toString(), user).pool(), reason);
+        }
+    }
+
+    private Refused refusal(RoomPool pool, String reason) {
+        recordRefusal(pool);
+        return new Refused(Condition.RESOURCE_CONSTRAINT, reason);
+    }
+
+    public boolean isTemporary(Jid user) {
+        return tariff.isTemporary(user);
+    }
+
+    /** Returns whether a user is a call bridge, or a service of Jitsi Meet in one of its rooms. */
+    boolean isReserved(LiveRoom live, Jid user) {
+        return tariff.ofUser(live.address().toString(), user).pool() == RoomPool.RESERVED;
+    }
+
+    Usage usage(LiveRoom live, Jid user) {
+        return ledger.usage(tariff.ofUser(live.address().toString(), user));
+    }
+
+    /** Returns whether the room as a whole is charged to an anonymous user, a guest or a meeting. */
+    boolean isChargedToAnonymous(LiveRoom live) {
+        return ledger.payer(live.address().toString()).pool().isAnonymous();
+    }
+
+    int pendingJoins(LiveRoom live) {
+        synchronized (ledger.lock) {
+            return pendingJoins.getOrDefault(live.address().toString(), 0);
+        }
+    }
+
+    long historyBytes(LiveRoom live) {
+        return ledger.historyBytes(live.address().toString());
+    }
+
+    /** Returns whether there is memory to keep a message in the history. It is delivered in either case. */
+    boolean keepsHistory(LiveRoom live, Occupant sender, int bytes) {
+        String room = live.address().toString();
+        Payer payer = payerOf(room, sender);
+        if (payer.pool().isAnonymous() && bytes > MAX_ANONYMOUS_HISTORY_MESSAGE_BYTES) {
+            return false;
+        }
+        synchronized (ledger.lock) {
+            return ledger.usage(payer).historyBytes() + bytes <= limit(payer, room) / 2
+                    && fits(payer.pool(), bytes, OPTIONAL_PERCENT);
+        }
+    }
+
+    private Payer payerOf(String room, Occupant occupant) {
+        Charge seat = ledger.charge(RoomBook.OCCUPANTS, room + "/" + occupant.place());
+        return seat == null ? tariff.ofUser(room, occupant.jid()) : seat.payer();
+    }
+
+    private boolean fits(RoomPool pool, long growth, int percent) {
+        long used = ledger.used(pool) + growth;
+        long onePercent = limit(pool) / 100;
+        if (used > onePercent * OPTIONAL_PERCENT) {
+            pressure.accept(pool);
+        }
+        return used <= onePercent * percent;
+    }
+
+    /** What one change adds to the charges of one payer. */
+    private static final class Growth {
+        final String room;
+        long bytes;
+        long historyBytes;
+        /** Whether only existing occupants grow, and their presence stays small. */
+        boolean smallUpdate = true;
+
+        Growth(String room) {
+            this.room = room;
+        }
+    }
+
+    /**
+     * Reserves the memory for a change.
+     *
+     * @param session the session that asked for the change, or null if a service makes it
+     * @return a task that releases the reservation; it must run once, when the commit has succeeded or failed
+     */
+    Runnable reserve(Change change, Priority priority, @Nullable String session) throws Refused {
+        synchronized (ledger.lock) {
+            Map<Payer, Growth> growths = new HashMap<>(4);
+            String joined = measure(change, session, growths);
+            List<Charge> reserved = new ArrayList<>(2);
+            for (Map.Entry<Payer, Growth> each : growths.entrySet()) {
+                Growth growth = each.getValue();
+                if (growth.bytes > 0) {
+                    check(each.getKey(), growth, priority, joined != null);
+                    reserved.add(new Charge(each.getKey(), Kind.OTHER, growth.bytes));
+                }
+                if (growth.historyBytes > 0) {
+                    reserved.add(new Charge(each.getKey(), Kind.HISTORY, growth.historyBytes));
+                }
+            }
+            if (reserved.isEmpty() && joined == null) {
+                return () -> {};
+            }
+            book(reserved, joined, 1);
+            return () -> book(reserved, joined, -1);
+        }
+    }
+
+    private void book(List<Charge> charges, @Nullable String joined, int sign) {
+        synchronized (ledger.lock) {
+            charges.forEach(charge -> ledger.add(charge, sign));
+            if (joined != null) {
+                pendingJoins.merge(joined, sign, (before, more) -> before + more == 0 ? null : before + more);
+            }
+        }
+    }
+
+    /** Fills in {@code growths}, and returns the address of the room that the session joins with this change, if any. */
+    private @Nullable String measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
+        String joined = null;
+        for (Change.Op op : change.ops()) {
+            if (!RoomBook.holdsRooms(op.table())
+                    || (op.table().equals(RoomBook.EVENTS) && RoomBook.isPassing(op.key()))) {
+                continue;
+            }
+            String room = RoomBook.roomOf(op.key());
+            Charge before = ledger.charge(op.table(), op.key());
+            Charge after = op.delete() ? null : price(change, op, room, session);
+            if (before != null) {
+                count(growths, room, before, -1);
+            }
+            if (after != null) {
+                Growth growth = count(growths, room, after, 1);
+                boolean occupant = after.kind() == Kind.OCCUPANT;
+                growth.smallUpdate &= occupant && before != null && op.value().length <= SMALL_OCCUPANT_ROW_BYTES;
+                if (occupant && before == null && session != null && book.occupant(room, session) == null) {
+                    joined = room;
+                }
+            }
+        }
+        return joined;
+    }
+
+    private static Growth count(Map<Payer, Growth> growths, String room, Charge charge, int sign) {
+        Growth growth = growths.computeIfAbsent(charge.payer(), payer -> new Growth(room));
+        if (charge.kind() == Kind.HISTORY) {
+            growth.historyBytes += sign * charge.bytes();
+        } else {
+            growth.bytes += sign * charge.bytes();
+        }
+        return growth;
+    }
+
+    private Charge price(Change change, Change.Op op, String room, @Nullable String session) {
+        return switch (op.table()) {
+            case RoomBook.OCCUPANTS -> {
+                Jid user = Occupant.decode("", new Row(op.table(), op.key(), op.value(), 0))
+                        .jid();
+                yield tariff.occupant(op.key(), op.value(), tariff.ofUser(room, user));
+            }
+            case RoomBook.EVENTS -> {
+                Occupant sender = session == null ? null : book.occupant(room, session);
+                yield RoomTariff.history(
+                        op.key(), op.value().length, sender == null ? ledger.payer(room) : payerOf(room, sender));
+            }
+            case RoomBook.ROOMS -> RoomTariff.room(op.key(), op.value(), false, payerAfter(change, room));
+            default -> RoomTariff.other(op.key(), op.value(), payerAfter(change, room));
+        };
+    }
+
+    private Payer payerAfter(Change change, String room) {
+        for (Change.Op op : change.ops()) {
+            if (!op.delete()
+                    && op.table().equals(RoomTariff.CREATORS)
+                    && op.key().equals(room)) {
+                return tariff.ofUser(room, Jid.of(new String(op.value(), StandardCharsets.UTF_8)));
+            }
+        }
+        return ledger.payer(room);
+    }
+
+    private void check(Payer payer, Growth growth, Priority priority, boolean joins) throws Refused {
+        RoomPool pool = payer.pool();
+        long bytes = ledger.usage(payer).bytes() + growth.bytes;
+        boolean ofRoom = payer.name().equals(growth.room);
+        // A participant's affiliation enlarges the meeting. The meeting's polls and files must not prevent a join.
+        boolean forNewcomer = ofRoom && joins;
+        if (bytes > limit(payer, growth.room) && !forNewcomer) {
+            throw refusal(
+                    pool,
+                    "this would exceed the " + (limit(payer, growth.room) >> 10) + " KiB that one "
+                            + (ofRoom ? "room may use" : "user may use in rooms")
+                            + "; leave or destroy rooms, or send less data");
+        }
+        boolean small = forNewcomer || bytes <= (pool.isAnonymous() ? SMALL_ANONYMOUS_BYTES : SMALL_ACCOUNT_BYTES);
+        boolean inProgress = growth.smallUpdate || (small && ofRoom && !joins);
+        int percent = inProgress || pool == RoomPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
+        if (!fits(pool, growth.bytes, percent)
+                && (priority != Priority.RESERVED || used() + growth.bytes > capacity() / 100 * RESERVED_PERCENT)) {
+            throw refusal(pool, "the server has no memory left for rooms; try again later");
+        }
+    }
+
+    private long used() {
+        long used = 0;
+        for (RoomPool pool : RoomPool.values()) {
+            used += ledger.used(pool);
+        }
+        return used;
+    }
+}

@@ -1,0 +1,127 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Happened;
+import org.trestle.xmpp.feature.muc.model.Muc;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Origin;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.Went;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Removes the rows of a room in batches that fit into one log entry. The room ends with the first batch, which deletes its
+ * own row. Whatever remains belongs to no room, and {@code RoomCleanup} continues with it.
+ */
+public final class RoomRemoval {
+    // Together with one oversized occupant and the event that ends the room, these stay below the size of a command.
+    private static final int MAX_OCCUPANT_BATCH_BYTES = 160 << 10;
+    private static final int MAX_ROW_BATCH_BYTES = 96 << 10;
+
+    private static final int OPERATION_OVERHEAD_BYTES = 48;
+
+    private RoomRemoval() {}
+
+    public static Element notice(@Nullable String reason, @Nullable BareJid instead) {
+        Element.Builder notice =
+                Element.of("destroy", Muc.USER).attribute("jid", instead == null ? null : instead.toString());
+        if (reason != null) {
+            notice.child("reason", reason);
+        }
+        return notice.build();
+    }
+
+    /** Returns the history and the {@link RoomBook#TABLE_PREFIX} of a room. */
+    public static List<Row> dependentRows(Tables tables, String room) {
+        List<Row> rows = new ArrayList<>(tables.rows(RoomBook.EVENTS, room + "/"));
+        rows.removeIf(row -> RoomBook.isPassing(row.key()));
+        for (String table : tables.names()) {
+            if (table.startsWith(RoomBook.TABLE_PREFIX)) {
+                rows.addAll(rows(tables, table, room));
+            }
+        }
+        return rows;
+    }
+
+    /** Returns the rows of one room in one table. */
+    public static List<Row> rows(Tables tables, String table, String room) {
+        List<Row> rows = new ArrayList<>(tables.rows(table, room + "/"));
+        Row own = tables.get(table, room);
+        if (own != null) {
+            rows.add(own);
+        }
+        return rows;
+    }
+
+    /** Deletes the first rows, as many as one batch takes, and returns their number. */
+    public static int deleteRows(Change.Builder change, List<Row> rows) {
+        int bytes = 0;
+        int count = 0;
+        for (; count < rows.size() && bytes < MAX_ROW_BATCH_BYTES; count++) {
+            Row row = rows.get(count);
+            change.delete(row.table(), row.key());
+            bytes += OPERATION_OVERHEAD_BYTES + utf8Bytes(row.key());
+        }
+        return count;
+    }
+
+    /** Removes the first occupants, as many as one batch takes. Each is sent its own presence with {@code notice}. */
+    public static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
+        List<RoomEvent> events = new ArrayList<>();
+        int bytes = 0;
+        for (Iterator<Occupant> all = occupants.iterator(); all.hasNext() && bytes < MAX_OCCUPANT_BATCH_BYTES; ) {
+            Occupant occupant = all.next().with(new byte[0]);
+            String key = room + "/" + occupant.place();
+            Went went = new Went(occupant, true, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], notice);
+            change.delete(RoomBook.OCCUPANTS, key, occupant.version());
+            events.add(went);
+            bytes += OPERATION_OVERHEAD_BYTES
+                    + utf8Bytes(key)
+                    + new Happened(List.of(went), Origin.NONE).encode().length;
+        }
+        change.put(RoomBook.EVENTS, room + "/" + RoomBook.PASSING, new Happened(events, Origin.NONE).encode());
+    }
+
+    public static List<Occupant> occupants(Tables tables, String room) {
+        String prefix = room + "/";
+        return tables.rows(RoomBook.OCCUPANTS, prefix).stream()
+                .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
+                .toList();
+    }
+
+    /**
+     * Returns the next batch for a room that has ended, or null if nothing is left. The batch is refused if a new room
+     * has been created at the same address in the meantime.
+     */
+    public static @Nullable Change remains(Tables tables, String room, String notice) {
+        List<Occupant> occupants = occupants(tables, room);
+        List<Row> rows = dependentRows(tables, room);
+        Row events = tables.get(RoomBook.EVENTS, room + "/" + RoomBook.PASSING);
+        if (occupants.isEmpty() && rows.isEmpty() && events == null) {
+            return null;
+        }
+        Change.Builder change = Change.of().delete(RoomBook.ROOMS, room, Change.ABSENT);
+        deleteRows(change, rows);
+        if (!occupants.isEmpty()) {
+            evict(change, room, occupants, notice);
+        } else if (events != null) {
+            change.delete(events.table(), events.key());
+        }
+        return change.build();
+    }
+
+    private static int utf8Bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8).length;
+    }
+}

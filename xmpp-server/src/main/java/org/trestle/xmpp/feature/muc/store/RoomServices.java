@@ -1,0 +1,141 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.session.LocalDomains;
+
+/**
+ * The domains that host rooms: the {@code conference} subdomain of each local domain, unless an operator has removed
+ * it, and the domains that an operator has added. A lookup costs one volatile read.
+ */
+public final class RoomServices {
+    /** The replicated table that maps a domain to whether it hosts rooms. */
+    public static final String TABLE = "room-services";
+
+    private static final String USUAL = "conference.";
+
+    private final Tables tables;
+    private final LocalDomains domains;
+    private volatile Set<String> known = Set.of();
+
+    public RoomServices(Tables tables, LocalDomains domains) {
+        this.tables = tables;
+        this.domains = domains;
+    }
+
+    /**
+     * Starts to follow the tables. {@code gone} is called, on the thread that applies the log, for each domain that
+     * stops hosting rooms.
+     */
+    public Subscription follow(Consumer<String> gone) {
+        Subscription own = tables.watch(TABLE, (before, after) -> refresh(gone));
+        Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(gone));
+        refresh(gone);
+        return () -> {
+            own.close();
+            ofServer.close();
+        };
+    }
+
+    private void refresh(Consumer<String> gone) {
+        Set<String> before = known;
+        Set<String> now = Set.copyOf(all(tables, domains.all()));
+        known = now;
+        before.stream().filter(each -> !now.contains(each)).forEach(gone);
+    }
+
+    /** Returns the room domains in sorted order. {@code domains} are the local domains. */
+    public static Set<String> all(Tables tables, Iterable<String> domains) {
+        Set<String> all = new TreeSet<>();
+        domains.forEach(each -> all.add(USUAL + each));
+        for (Row row : tables.rows(TABLE)) {
+            if (isOn(row)) {
+                all.add(row.key());
+            } else {
+                all.remove(row.key());
+            }
+        }
+        return all;
+    }
+
+    /**
+     * The usage of one service.
+     *
+     * @param people the number of occupants; a user counts once for each room
+     */
+    public record Use(String domain, int rooms, int people) {}
+
+    /** Returns the usage of each service, sorted by domain. */
+    public static List<Use> uses(Tables tables, Iterable<String> domains) {
+        Map<String, Integer> rooms = count(tables.rows(RoomBook.ROOMS));
+        Map<String, Integer> people = count(tables.rows(RoomBook.OCCUPANTS));
+        return all(tables, domains).stream()
+                .map(domain -> new Use(domain, rooms.getOrDefault(domain, 0), people.getOrDefault(domain, 0)))
+                .toList();
+    }
+
+    private static Map<String, Integer> count(List<Row> rows) {
+        Map<String, Integer> count = new HashMap<>();
+        for (Row row : rows) {
+            String key = row.key();
+            int slash = key.indexOf('/');
+            count.merge(key.substring(key.indexOf('@') + 1, slash < 0 ? key.length() : slash), 1, Integer::sum);
+        }
+        return count;
+    }
+
+    /** Enables or disables rooms on a domain. Disabling removes all occupants. */
+    public static CompletionStage<Tables.Outcome> set(Tables tables, String domain, boolean on) {
+        return tables.commit(put(Change.of(), domain, on).build());
+    }
+
+    /** Adds the same setting to a change. A null value restores the default. */
+    public static Change.Builder put(Change.Builder change, String domain, @Nullable Boolean on) {
+        return on == null
+                ? change.delete(TABLE, domain)
+                : change.put(TABLE, domain, new byte[] {(byte) (on ? '1' : '0')});
+    }
+
+    private static boolean isOn(Row row) {
+        return row.value().length > 0 && row.value()[0] == '1';
+    }
+
+    public boolean test(String domain) {
+        return known.contains(domain);
+    }
+
+    /**
+     * Returns the services that are advertised to users of this domain: its own, and those that are not below any local
+     * domain.
+     */
+    public Set<String> of(String domain) {
+        Set<String> all = new TreeSet<>();
+        for (String each : known) {
+            String owner = owner(each);
+            if (owner == null || owner.equals(domain)) {
+                all.add(each);
+            }
+        }
+        return all;
+    }
+
+    private @Nullable String owner(String service) {
+        for (int dot = service.indexOf('.'); dot >= 0; dot = service.indexOf('.', dot + 1)) {
+            String above = service.substring(dot + 1);
+            if (domains.test(above)) {
+                return above;
+            }
+        }
+        return null;
+    }
+}

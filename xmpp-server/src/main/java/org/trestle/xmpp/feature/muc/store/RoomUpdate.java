@@ -1,0 +1,179 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Happened;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Origin;
+import org.trestle.xmpp.feature.muc.model.Role;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomConfig;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
+
+/**
+ * Changes one room on behalf of the server, together with the occupants whom the change affects: an occupant who is not
+ * admitted any more is removed, and an occupant with a different affiliation gets the matching role. It uses only the
+ * replicated tables, so it also works on a node where XMPP is disabled.
+ */
+public final class RoomUpdate {
+    private static final int MAX_CONFLICTS = 50;
+
+    /** Occupants who do not fit into one log entry with the room's row follow in further entries. */
+    private static final int MAX_CHANGE_BYTES = 256 << 10;
+
+    private static final int OCCUPANT_OVERHEAD_BYTES = 200;
+    private static final byte[] EMPTY = new byte[0];
+
+    private final Tables tables;
+    private final Executor executor;
+    private final String address;
+    private final UnaryOperator<Room> edit;
+    private final Set<String> updatedSessions = new HashSet<>();
+
+    /** The room before the edit; null until the edit has been committed. */
+    private @Nullable Room original;
+
+    private int conflicts;
+
+    private RoomUpdate(Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+        this.tables = tables;
+        this.executor = executor;
+        this.address = address;
+        this.edit = edit;
+    }
+
+    /**
+     * Applies {@code edit} to the current room, and repeats it after a conflicting write. Does nothing if the room does
+     * not exist. An empty room that the edit makes temporary is deleted.
+     */
+    public static CompletionStage<Void> apply(
+            Tables tables, Executor executor, String address, UnaryOperator<Room> edit) {
+        return new RoomUpdate(tables, executor, address, edit).step();
+    }
+
+    /** Returns the same room with {@code persistent} turned off. */
+    public static Room temporary(Room room) {
+        RoomConfig was = room.config();
+        return room.with(new RoomConfig(
+                was.name(),
+                was.description(),
+                was.language(),
+                false,
+                was.listed(),
+                was.membersOnly(),
+                was.moderated(),
+                was.open(),
+                was.invites(),
+                was.subjects(),
+                was.password(),
+                was.most(),
+                was.history()));
+    }
+
+    private CompletionStage<Void> step() {
+        Row row = tables.get(RoomBook.ROOMS, address);
+        if (row == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Room current = Room.decode(row);
+        Room before = original == null ? current : original;
+        Room after = original == null ? edit.apply(current) : current;
+        List<Row> occupants = tables.rows(RoomBook.OCCUPANTS, address + "/");
+        Change.Builder change = Change.of();
+        List<RoomEvent> events = new ArrayList<>();
+        byte[] encoded = after.encode();
+        boolean edited = !Arrays.equals(encoded, current.encode());
+        if (occupants.isEmpty()
+                && current.config().persistent()
+                && !after.config().persistent()) {
+            change.delete(RoomBook.ROOMS, address, row.version());
+        } else if (edited) {
+            change.put(RoomBook.ROOMS, address, encoded, row.version());
+        }
+        List<String> sessions = updateOccupants(change, events, occupants, before, after, edited ? encoded.length : 0);
+        if (!edited && sessions.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (!occupants.isEmpty()) {
+            announceConfiguration(events, current, after);
+            change.put(RoomBook.EVENTS, address + "/" + RoomBook.PASSING, new Happened(events, Origin.NONE).encode());
+        }
+        return tables.commit(change.build())
+                .thenComposeAsync(
+                        outcome -> {
+                            if (outcome.applied()) {
+                                original = before;
+                                updatedSessions.addAll(sessions);
+                            } else if (++conflicts > MAX_CONFLICTS) {
+                                return CompletableFuture.failedFuture(new ClusterUnavailableException(
+                                        "the room " + address + " changes too often to be updated; try again"));
+                            }
+                            return step();
+                        },
+                        executor);
+    }
+
+    /** Returns the sessions whose rows were added to the change, which already contains {@code usedBytes}. */
+    private List<String> updateOccupants(
+            Change.Builder change, List<RoomEvent> events, List<Row> rows, Room before, Room after, int usedBytes) {
+        List<String> sessions = new ArrayList<>();
+        int bytes = usedBytes;
+        for (Row row : rows) {
+            Occupant occupant = Occupant.decode(row.key().substring(address.length() + 1), row);
+            Affiliation affiliation = after.affiliation(occupant.jid());
+            boolean removed = !after.admits(occupant.jid()) || lacksPassword(before, after, affiliation);
+            if (updatedSessions.contains(occupant.session())
+                    || (!removed && affiliation == before.affiliation(occupant.jid()))) {
+                continue;
+            }
+            bytes += OCCUPANT_OVERHEAD_BYTES + 6 * row.key().length() + row.value().length;
+            if (bytes > MAX_CHANGE_BYTES) {
+                break;
+            }
+            sessions.add(occupant.session());
+            if (removed) {
+                change.delete(row.table(), row.key(), row.version());
+                List<Integer> codes = List.of(affiliation == Affiliation.OUTCAST ? 301 : 321);
+                events.add(new RoomEvent.Went(
+                        occupant.with(EMPTY), !occupant.first(), affiliation, codes, Reason.NONE, "", EMPTY, ""));
+            } else {
+                Role role = affiliation.entersAs(after.config().moderated());
+                change.put(row.table(), row.key(), occupant.with(role).encode(), row.version());
+                if (occupant.first()) {
+                    events.add(new RoomEvent.Changed(occupant.nick(), List.of(), Reason.NONE));
+                }
+            }
+        }
+        return sessions;
+    }
+
+    /** When a different room of the same address replaces this one, the occupants have never shown its password. */
+    private static boolean lacksPassword(Room before, Room after, Affiliation affiliation) {
+        return !before.salt().equals(after.salt())
+                && !after.config().password().isEmpty()
+                && affiliation != Affiliation.OWNER;
+    }
+
+    /** XEP-0045 10.2.1. */
+    private static void announceConfiguration(List<RoomEvent> events, Room before, Room after) {
+        if (before.config().open() != after.config().open()) {
+            events.add(new RoomEvent.Reconfigured(List.of(104, after.config().open() ? 172 : 173)));
+        } else if (!before.config().equals(after.config()) || !before.privacy().equals(after.privacy())) {
+            events.add(new RoomEvent.Reconfigured(List.of(104)));
+        }
+    }
+}
