@@ -77,7 +77,7 @@ public final class JoinScheduler {
             }
         };
         Consumer<Runnable> proceed = next -> {
-            if (admitted.join()) {
+            if (admitted.getNow(false)) {
                 start(room, sender, over, released, next, unlessClosed);
             } else {
                 refuse.accept(new Refused(
