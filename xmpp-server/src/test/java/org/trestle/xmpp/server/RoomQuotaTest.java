@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -291,7 +292,11 @@ final class RoomQuotaTest extends RoomBudgetScene {
                 visitor.send(goodbye);
             }
         });
-        cluster.settle();
+        // The queued stanzas are handled one per loop task, which can take longer than one call of settle().
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.PATIENCE_SECONDS);
+        do {
+            cluster.settle();
+        } while (used(Resource.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);
 
         assertFalse(visitor.isEnded());
         assertDone(presence(visitor, room("next"), 0));
