@@ -44,7 +44,7 @@ import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.xml.Element;
 
-/** A token counts only for its own installation and meeting, wherever the session moves. */
+/** A token is valid only for its own installation and meeting, even if the session moves to another node. */
 final class JitsiAccessTest {
     /** Its meetings have the address of a tenant of the first installation. */
     private static final String OTHER = "other." + DOMAIN;

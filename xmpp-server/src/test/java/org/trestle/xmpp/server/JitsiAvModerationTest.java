@@ -22,7 +22,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What moderators do to all: alice is one, bob and carol are not. Each has a node of his own. */
+/**
+ * Tests audio and video moderation and ending a meeting. Alice is a moderator; bob and carol are not. Each uses a
+ * different node.
+ */
 final class JitsiAvModerationTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String SERVICE = "avmoderation";
@@ -61,7 +64,7 @@ final class JitsiAvModerationTest {
         return ROOM + "/" + nick(who);
     }
 
-    /** What the metadata say of the microphone. */
+    /** Returns the startMuted value of the next metadata update. */
     private static Object startMuted(Peer who) throws Exception {
         Map<?, ?> metadata = (Map<?, ?>) json(who, "metadata").get("metadata");
         assertNotNull(metadata);
@@ -107,7 +110,7 @@ final class JitsiAvModerationTest {
         assertEquals(Map.of("audio", true), startMuted(bob));
         Peer dave = meet.person(1, "standup");
         enter(dave, ROOM, nick(dave));
-        until(dave, at(dave)); // his client listens from now on
+        until(dave, at(dave)); // The client listens from this point on.
         Map<String, Object> told = json(dave, SERVICE);
         assertEquals(true, told.get("enabled"));
         tell(alice, SERVICE, moderation("enable", "false", "audio"));

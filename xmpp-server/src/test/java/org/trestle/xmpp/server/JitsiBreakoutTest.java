@@ -28,7 +28,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** A meeting and its breakout rooms: alice is a moderator, bob and carol are not. Each has a node of his own. */
+/** Tests breakout rooms. Alice is a moderator; bob and carol are not. Each uses a different node. */
 final class JitsiBreakoutTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String SERVICE = "breakout";
@@ -65,7 +65,7 @@ final class JitsiBreakoutTest {
         return action.build();
     }
 
-    /** The rooms as this one is told of them after a moment. */
+    /** Returns the rooms in the next update that the peer receives. */
     private Map<?, ?> rooms(Peer who) throws Exception {
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
@@ -82,7 +82,7 @@ final class JitsiBreakoutTest {
                 .orElseThrow();
     }
 
-    /** Makes one, which the focus opens. */
+    /** Adds a breakout room and lets the focus create it. */
     private BareJid opened(String name) throws Exception {
         tell(alice, SERVICE, action("add", "subject", name));
         Map<?, ?> room = other(rooms(alice));
@@ -172,7 +172,7 @@ final class JitsiBreakoutTest {
         }
     }
 
-    /** Everybody is in a breakout room when the focus has to begin anew. */
+    /** All participants are in a breakout room when the focus restarts. */
     @Test
     void theMeetingWaitsForThoseInItsBreakoutRooms() throws Exception {
         BareJid room = opened("Group 1");

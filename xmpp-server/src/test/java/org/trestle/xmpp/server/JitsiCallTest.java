@@ -11,8 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A call of three, as Jicofo, two bridges and browsers play it on three nodes: what they send is written by hand after what the real
- * programs say; none of them runs here.
+ * Simulates a call with Jicofo, two video bridges and three browsers on three nodes. The stanzas are modeled on those
+ * of the real programs, none of which runs here.
  */
 final class JitsiCallTest extends WebServers {
     private static final String ROOM = "standup@conference.meet.test";
@@ -63,14 +63,14 @@ final class JitsiCallTest extends WebServers {
         return bridge;
     }
 
-    /** Sends a request and gives what is answered. */
+    /** Sends a request and returns the reply. */
     private static String ask(Wire who, String to, String request) throws IOException {
         return who.say("<iq type='get' id='ask' to='" + to + "'>" + request + "</iq>")
                 .until("<iq [^>]*id='ask'[^>]*type='result'[^>]*(/>|>.*?</iq>)")
                 .group();
     }
 
-    /** Somebody with a browser. */
+    /** A participant with a browser. */
     private final class Person implements AutoCloseable {
         final WebWire web;
         final String jid;
@@ -79,7 +79,7 @@ final class JitsiCallTest extends WebServers {
         Person(int server) throws Exception {
             web = new WebWire(port(server), "room=standup&prefix=");
             String open = "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>";
-            web.say(open).until("<open .*"); // the client looks at the very first characters
+            web.say(open).until("<open .*"); // The client checks the first characters.
             web.until("<stream:features.*<mechanism>ANONYMOUS</mechanism>.*");
             web.say("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='ANONYMOUS'/>")
                     .until("<success[^>]*>");
@@ -102,7 +102,7 @@ final class JitsiCallTest extends WebServers {
             return ROOM + "/" + nick;
         }
 
-        /** Asks for the conference; Jicofo answers. */
+        /** Requests the conference, and lets Jicofo reply. */
         void finds(Wire focus) throws Exception {
             web.say("<iq xmlns='jabber:client' type='set' id='c:1' to='focus.meet.test'>"
                     + "<conference xmlns='http://jitsi.org/protocol/focus' room='" + ROOM + "' machine-uid='m'>"
@@ -118,7 +118,7 @@ final class JitsiCallTest extends WebServers {
             web.until("<iq [^>]*from='focus.meet.test'[^>]*id='c:1'[^>]*><conference [^>]*ready='true'.*");
         }
 
-        /** What it says of itself is in the namespace of the presence. */
+        /** The client's own elements use the default namespace of the presence. */
         void joins() throws Exception {
             web.say("<presence xmlns='jabber:client' to='" + address() + "'><x xmlns='" + MUC + "'/>"
                     + "<stats-id>Ann-" + nick + "</stats-id><SourceInfo>{\"" + nick
@@ -175,7 +175,7 @@ final class JitsiCallTest extends WebServers {
                     .say("<iq xmlns='jabber:client' type='get' id='i' to='" + ROOM + "'>" + INFO + "</iq>")
                     .until("<iq [^>]*id='i'.*muc#roominfo_created_timestamp.*");
 
-            // The first one becomes owner; Jicofo asks what the browser can do, through the room.
+            // The first participant becomes owner. Jicofo queries the browser's capabilities through the room.
             focus.until("from='" + ann.address() + "'.*?<SourceInfo>.*?</presence>");
             String bare = ann.jid.substring(0, ann.jid.indexOf('/'));
             focus.say("<iq type='set' id='own' to='" + ROOM + "'><query xmlns='" + MUC + "#admin'><item jid='" + bare
@@ -203,7 +203,7 @@ final class JitsiCallTest extends WebServers {
             invites(first, "jvb-1", cem);
             alone(ben, cem);
 
-            // One mutes himself: the whole presence again. He goes, and with him his place.
+            // A participant mutes, which resends the whole presence, and then leaves.
             ann.web.say("<presence xmlns='jabber:client' to='" + ann.address()
                     + "'><SourceInfo>{}</SourceInfo></presence>");
             cem.web.until("<presence [^>]*from='" + ann.address() + "'.*<SourceInfo>\\{}</SourceInfo>.*");
@@ -211,13 +211,16 @@ final class JitsiCallTest extends WebServers {
             for (Person each : new Person[] {ben, cem}) {
                 each.web.until("<presence [^>]*from='" + ann.address() + "'[^>]*type='unavailable'.*");
             }
-            // A browser that is closed says nothing.
+            // A closed browser sends no unavailable presence.
             ben.web.say("<close xmlns='urn:ietf:params:xml:ns:xmpp-framing'/>");
             cem.web.until("<presence [^>]*from='" + ben.address() + "'[^>]*type='unavailable'.*");
         }
     }
 
-    /** Jicofo has the bridge make room, and sends each of them where it is, in a stanza that is larger than others may send. */
+    /**
+     * Jicofo allocates the conference on the bridge and sends each participant its address, in a stanza larger than
+     * other users may send.
+     */
     private void invites(Wire bridge, String name, Person... people) throws Exception {
         focus.say("<iq type='get' id='m-" + people[0].nick + "' to='" + BREWERY + "/" + name
                 + "'><conference-modify xmlns='jitsi:colibri2' meeting-id='x' create='true'/></iq>");
@@ -243,7 +246,7 @@ final class JitsiCallTest extends WebServers {
         }
     }
 
-    /** Two try a direct connection, which one of them does not want. */
+    /** One participant offers a peer-to-peer connection, and the other declines it. */
     private static void alone(Person one, Person other) throws Exception {
         assertNotEquals(one.nick, other.nick);
         one.web.say("<iq xmlns='jabber:client' type='set' id='p2p' to='" + other.address() + "'><jingle xmlns='"
@@ -254,7 +257,7 @@ final class JitsiCallTest extends WebServers {
         one.web.until("<iq [^>]*from='" + other.address() + "'[^>]*id='p2p'[^>]*type='error'.*<not-acceptable .*");
     }
 
-    /** A bridge that goes is gone for Jicofo at once, and the other one hears nothing of it. */
+    /** Jicofo is notified immediately when a bridge disconnects. The other bridge is not notified. */
     @Test
     void aBridgeGoes() throws Exception {
         first.say("</stream:stream>");

@@ -17,12 +17,15 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
-/** A call outlives each node: the first has the focus, the second the bridge, and each one of three people. */
+/**
+ * A call survives the loss of any node. The first node has the focus, the second has the bridge, and each has one of
+ * three participants.
+ */
 final class JitsiFailoverTest {
     private static final int NODES = 3;
     private static final Jid BREWERY = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);
 
-    /** Somebody in the call, by his address in a room and the id of his session. */
+    /** A member of the call, identified by its occupant JID and its session ID. */
     private record Party(Peer peer, int node, Jid address, String id) {
         static Party of(Peer peer, int node, String address) throws Exception {
             peer.drained();
@@ -39,7 +42,7 @@ final class JitsiFailoverTest {
         }
     }
 
-    /** All but the focus. */
+    /** Sets up the call and returns all parties except the focus. */
     private static List<Party> call(Conference meet) throws Exception {
         Peer bridge = meet.helper(1, "jvb");
         until(enter(meet.focus, BREWERY, "focus"), BREWERY + "/focus");

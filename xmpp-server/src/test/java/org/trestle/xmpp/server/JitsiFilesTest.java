@@ -18,7 +18,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** The files of a meeting: alice is a moderator, bob is not. */
+/** Tests file sharing in a meeting. Alice is a moderator; bob is not. */
 final class JitsiFilesTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String SERVICE = "filesharing";

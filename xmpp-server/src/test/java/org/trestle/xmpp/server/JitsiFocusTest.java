@@ -21,7 +21,7 @@ import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
 
-/** Clients find Jicofo at an address of the server, whichever node it is connected to. */
+/** Clients reach Jicofo at a fixed address, regardless of the node to which it is connected. */
 final class JitsiFocusTest {
     private static final String FOCUS = "http://jitsi.org/protocol/focus";
     private static final Jid ALIAS = Jid.of("focus." + Conference.DOMAIN);
@@ -69,7 +69,7 @@ final class JitsiFocusTest {
         assertEquals("true", answer());
     }
 
-    /** An error would be the end of the client's attempt. */
+    /** An error would make the client give up. */
     @Test
     void whoAsksWhileThereIsNoFocusAsksAgain() throws Exception {
         meet.focus.closes();
@@ -107,7 +107,10 @@ final class JitsiFocusTest {
         meet.cluster.settle();
     }
 
-    /** Jicofo does not come back from a conflict, but it tries again when it is refused: a second one stands by. */
+    /**
+     * Jicofo does not reconnect after a conflict, but it retries after a refusal. A second instance can therefore act
+     * as a standby.
+     */
     @Test
     void aSecondFocusWaitsUntilTheFirstIsGone() throws Exception {
         CompletableFuture<BindResult> second = anotherLogin();

@@ -31,7 +31,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** People wait until a moderator lets them in: alice runs the meeting, bob and carol come later, each on a node of his own. */
+/** Tests the lobby. Alice is the moderator; bob and carol arrive later. Each uses a different node. */
 final class JitsiLobbyTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final BareJid LOBBY = BareJid.of("standup@lobby." + Conference.DOMAIN);
@@ -67,7 +67,7 @@ final class JitsiLobbyTest {
                 .build();
     }
 
-    /** As clients do; what she reads up to the answer. */
+    /** Submits a configuration form as clients do, and returns the XML that alice receives up to the reply. */
     private String sets(Element... fields) throws Exception {
         Element.Builder form = Element.of("x", "jabber:x:data").attribute("type", "submit");
         List.of(fields).forEach(form::child);
@@ -94,7 +94,7 @@ final class JitsiLobbyTest {
         return error;
     }
 
-    /** Both wait, and alice watches. */
+    /** Puts alice and the waiting users into the lobby. */
     private void wait(Peer... people) throws Exception {
         enter(alice, LOBBY, nick(alice));
         until(alice, LOBBY + "/" + nick(alice));
@@ -121,7 +121,7 @@ final class JitsiLobbyTest {
         alice.send(Message.of(Message.Type.NORMAL, null, ROOM, x.build()));
     }
 
-    /** A new one, which the focus has opened. */
+    /** Adds a breakout room and lets the focus create it. */
     private BareJid breakoutRoom() throws Exception {
         Conference.tell(
                 alice,
@@ -143,7 +143,7 @@ final class JitsiLobbyTest {
         return room;
     }
 
-    /** What the meeting is told by alice. */
+    /** Returns the next notification that the meeting receives from alice. */
     private Map<String, Object> notice(Peer who) throws Exception {
         for (Stanza next = who.expect(); ; next = who.expect()) {
             if (next.from() != null
@@ -188,7 +188,7 @@ final class JitsiLobbyTest {
                 Element.of("body", Namespaces.CLIENT).text("let me in").build()));
         alice.expectMessage("let me in");
         bob.expectMessage("let me in");
-        carol.expectNothing(); // those who wait do not see each other
+        carol.expectNothing(); // Waiting users do not see each other.
         invites(bob, carol);
         assertEquals("LOBBY-ENABLED", notice(meet.focus).get("event"));
         assertEquals("LOBBY-ACCESS-GRANTED", notice(meet.focus).get("event"));
@@ -204,7 +204,7 @@ final class JitsiLobbyTest {
         }
     }
 
-    /** Her client reads there of the lobby, and invites to the meeting. */
+    /** The moderator's client discovers the lobby from the breakout room, and invites users to the main room. */
     @Test
     void aModeratorLetsPeopleInFromABreakoutRoom() throws Exception {
         sets(field("membersonly", "true"));
@@ -244,7 +244,10 @@ final class JitsiLobbyTest {
         refused(bob, named("Bob"));
     }
 
-    /** A node dies while two wait: who was on another one goes on waiting, and comes in when the lobby is closed. */
+    /**
+     * A node fails while two users wait. The user on the other node keeps waiting, and joins when the lobby is
+     * disabled.
+     */
     @Test
     void whoWaitsComesInWhenTheLobbyIsClosedAlsoAfterANodeHasDied() throws Exception {
         sets(field("membersonly", "true"));
@@ -278,7 +281,7 @@ final class JitsiLobbyTest {
         }
     }
 
-    /** Who knows the password does not wait, and who was let in needs none. */
+    /** A user with the password skips the lobby, and an admitted user needs no password. */
     @Test
     void aPasswordIsASecondWayIn() throws Exception {
         sets(field("membersonly", "true"), field("roomsecret", "tea"));
@@ -306,7 +309,7 @@ final class JitsiLobbyTest {
         assertEquals(null, destroy.attribute("jid"));
     }
 
-    /** Meetings of one name that belong to several tenants have a lobby each. */
+    /** Meetings with the same name in different tenants have separate lobbies. */
     @Test
     void aTenantsMeetingHasALobbyOfItsOwn() throws Exception {
         BareJid theirs = BareJid.of("standup@conference.acme." + Conference.DOMAIN);
@@ -362,7 +365,7 @@ final class JitsiLobbyTest {
         }
     }
 
-    /** Clients draw a new name for the lobby, which looks like one that belongs to somebody. */
+    /** Clients choose a random nickname for the lobby, which looks like the nickname of another anonymous user. */
     @Test
     void peopleHaveOtherNamesInTheLobby() throws Exception {
         sets(field("membersonly", "true"));

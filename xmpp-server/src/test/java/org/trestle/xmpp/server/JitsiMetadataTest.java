@@ -24,7 +24,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What everybody in a meeting knows of it. */
+/** Tests the room metadata of meetings. */
 final class JitsiMetadataTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String SERVICE = "metadata." + Conference.DOMAIN;

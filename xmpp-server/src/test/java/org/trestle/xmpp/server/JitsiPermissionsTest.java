@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.xml.Element;
 
-/** Who may record and dial: alice is a moderator, bob is not. */
+/** Tests the permissions to record and dial out. Alice is a moderator; bob is not. */
 final class JitsiPermissionsTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String FOCUS = ROOM + "/focus";

@@ -20,7 +20,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Polls and speaker times: alice, bob and carol are in a meeting, each on a node of his own. */
+/** Tests polls and speaker statistics. Alice, bob and carol are in a meeting, each on a different node. */
 final class JitsiPollsTest {
     private static final BareJid ROOM = Conference.room("standup");
     private static final String POLLS = "polls." + Conference.DOMAIN;
@@ -72,7 +72,7 @@ final class JitsiPollsTest {
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         meet.cluster.timers.advance(Duration.ofSeconds(2));
-        tell(bob, "polls", answers("[false,true]")); // he thinks again
+        tell(bob, "polls", answers("[false,true]")); // Bob changes his vote.
         json(alice, "polls");
         assertEquals(List.of(false, true), json(alice, "polls").get("answers"));
 
@@ -115,7 +115,9 @@ final class JitsiPollsTest {
         meet.cluster.settle();
     }
 
-    /** Carol's node dies while she speaks; the others go on, and somebody who comes later knows how long each has spoken. */
+    /**
+     * Carol's node fails while she speaks. The others continue, and a later participant receives all speaking times.
+     */
     @Test
     void aNewcomerKnowsHowLongEachHasSpoken() throws Exception {
         passes(1);

@@ -31,7 +31,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** The rooms of Jitsi Meet, where they differ from others. */
+/** Tests how the rooms of Jitsi Meet differ from ordinary rooms. */
 final class JitsiRoomsTest {
     private static final Jid ROOM = room("standup");
     private static final String INFO = "http://jabber.org/protocol/disco#info";
@@ -71,7 +71,7 @@ final class JitsiRoomsTest {
         return query(Conference.MUC + "#owner", form.build());
     }
 
-    /** Reads over presence and messages to the answer. */
+    /** Sends a request and returns the reply, skipping presence and messages. */
     private static Iq ask(Peer who, Iq.Type type, Jid to, Element request) throws Exception {
         who.send(Iq.of(type, null, to, "asked", request));
         for (Stanza next = who.expect(); ; next = who.expect()) {
@@ -117,7 +117,7 @@ final class JitsiRoomsTest {
         meet.meet("standup", alice);
         enter(bob, ROOM, "focus").expectError(Condition.CONFLICT, ROOM + "/focus");
         enter(bob, ROOM, "a-b").expectError(Condition.NOT_ALLOWED, ROOM + "/a-b");
-        String carols = nick(meet.person(1, "standup")); // who is on her way from one room to another, say
+        String carols = nick(meet.person(1, "standup")); // She may be moving between two rooms.
         enter(bob, ROOM, carols).expectError(Condition.CONFLICT, ROOM + "/" + carols);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/other")));
         alice.expectError(Condition.NOT_ALLOWED, ROOM + "/other");
@@ -154,7 +154,7 @@ final class JitsiRoomsTest {
                 .orElseThrow(() -> new AssertionError(name + " is not in " + form));
     }
 
-    /** Clients send the fields that they know, and mean the others to stay. */
+    /** Clients send only the fields that they know, and expect the others to keep their values. */
     @Test
     void aPasswordIsSetWithOneFieldAndKeepsOthersOut() throws Exception {
         meet.meet("standup", alice);
@@ -232,7 +232,7 @@ final class JitsiRoomsTest {
         assertEquals("participant", item(back, "role"), "he is no owner any more");
     }
 
-    /** Until then the focus makes nobody else a moderator. */
+    /** The focus does not appoint another moderator until then. */
     @Test
     void whoHasLostHisConnectionIsGoneAfterAMinute() throws Exception {
         meet.meet("standup", alice, bob);
@@ -249,7 +249,7 @@ final class JitsiRoomsTest {
                 present(bob, ROOM + "/" + nick(alice)).type());
     }
 
-    /** The focus takes nobody's place, and gets into a meeting that is full. */
+    /** The focus does not count towards the limit, and can join a full meeting. */
     @Test
     void onlyPeopleCountWhereAMeetingIsFull() throws Exception {
         meet.meet("standup", alice);
@@ -263,7 +263,7 @@ final class JitsiRoomsTest {
         until(recorder, ROOM + "/recorder");
     }
 
-    /** They never come back under the same name, and a long meeting would know thousands of them. */
+    /** Anonymous users never return with the same JID, so a long meeting would accumulate thousands of affiliations. */
     @Test
     void whatPeopleWithoutAnAccountWereToARoomEndsWithThem() throws Exception {
         meet.meet("standup", alice, bob);
@@ -291,7 +291,7 @@ final class JitsiRoomsTest {
                 .build();
     }
 
-    /** It has another resource each time, and its last session waits to be resumed. */
+    /** The bridge uses a new resource on each start, while its previous session still awaits resumption. */
     @Test
     void aBridgeThatStartsAgainGetsTheRequestsForItsName() throws Exception {
         String brewery = "jvbbrewery@internal.auth." + Conference.DOMAIN;
@@ -318,7 +318,7 @@ final class JitsiRoomsTest {
         enter(meet.helper(0, "jigasi"), Jid.of(brewery), "one").expectError(Condition.CONFLICT, brewery + "/one");
     }
 
-    /** Each tenant has a domain for its meetings; nothing has to be set up for it. */
+    /** Each tenant has its own meeting domain, which needs no configuration. */
     @Test
     void tenantsHaveMeetingsOfTheirOwn() throws Exception {
         Jid theirs = Jid.of("standup@conference.acme." + Conference.DOMAIN);
@@ -331,7 +331,7 @@ final class JitsiRoomsTest {
         enter(bob, none, nick(bob)).expectError(Condition.REMOTE_SERVER_NOT_FOUND, none + "/" + nick(bob));
     }
 
-    /** The focus sees all bridges; they do not see each other, and nobody else comes in. */
+    /** The focus sees all bridges. The bridges do not see each other, and no other user may join. */
     @Test
     void bridgesReportToTheFocusOnly() throws Exception {
         Jid brewery = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);

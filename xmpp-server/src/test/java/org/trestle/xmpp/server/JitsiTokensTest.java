@@ -15,7 +15,7 @@ import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
 import org.trestle.xmpp.feature.jitsi.token.TokenTerms.Proof;
 import org.trestle.xmpp.feature.jitsi.token.Tokens;
 
-/** Browsers with a token in their URL, and what it means in a meeting. */
+/** Tests browsers with a token in their URL, and the effect of the token in a meeting. */
 final class JitsiTokensTest extends WebServers {
     private static final String ROOM = "standup@conference.meet.test";
     private static final String SECRET = "known to the desk";
@@ -52,7 +52,7 @@ final class JitsiTokensTest extends WebServers {
         return web;
     }
 
-    /** Its own address. */
+    /** Binds a resource and returns the full JID. */
     private static String bind(WebWire web) throws Exception {
         web.say("<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>")
                 .until("<stream:features.*");
@@ -62,7 +62,7 @@ final class JitsiTokensTest extends WebServers {
                 .group(1);
     }
 
-    /** The client shows the text, which it finds only when the answer looks exactly like this. */
+    /** The client shows the text, but finds it only if the reply has exactly this form. */
     @Test
     void whoHasNoGoodTokenReadsWhy() throws Exception {
         String late = Tokens.of(Tokens.claims("standup", -300), SECRET);
@@ -70,7 +70,7 @@ final class JitsiTokensTest extends WebServers {
                 WebWire old = opened("room=standup&token=" + late)) {
             assertEquals(
                     "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-allowed/>"
-                            + "<text>a token is needed here</text></failure>",
+                            + "<text>a token is required</text></failure>",
                     none.say(ANONYMOUS).until("<failure.*").group());
             assertEquals(
                     "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-allowed/>"
@@ -83,13 +83,13 @@ final class JitsiTokensTest extends WebServers {
         }
     }
 
-    /** The claim is compared only where the operator wants it: many tokens have anything there. */
+    /** The claim is checked only if the operator enables it, because many tokens contain an arbitrary value. */
     @Test
     void aTokenIsForTheMeetingsOfOneTenant() throws Exception {
         JwtClaims claims = Tokens.claims("*", 300);
         claims.setSubject("School");
         String x = "<x xmlns='http://jabber.org/protocol/muc'/>";
-        String notYet = ".*Room creation is restricted.*"; // there is no focus
+        String notYet = ".*Room creation is restricted.*"; // No focus is connected.
         try (WebWire ann = opened("room=standup&token=" + Tokens.of(claims, SECRET))) {
             ann.say(ANONYMOUS).until("<success.*");
             String nick = bind(ann).substring(0, 8);
@@ -98,7 +98,7 @@ final class JitsiTokensTest extends WebServers {
             wants(new TokenTerms("desk", Proof.SECRET, SECRET, false, true));
             ann.say(plain)
                     .until(
-                            "<presence [^>]*type='error'.*<not-allowed .*your token is for the meetings of somebody else.*");
+                            "<presence [^>]*type='error'.*<not-allowed .*your token is for the meetings of another tenant.*");
             ann.say(plain.replace("conference.", "conference.school.")).until("<presence [^>]*type='error'" + notYet);
         }
     }
@@ -126,7 +126,7 @@ final class JitsiTokensTest extends WebServers {
             ann.say("<presence xmlns='jabber:client' to='other@conference.meet.test/" + nick + "'>" + x + "</presence>")
                     .until("<presence [^>]*type='error'.*<not-allowed .*your token is for another meeting.*");
 
-            // Who logs in otherwise has not proved the token of his URL.
+            // A login with another mechanism does not verify the token in the URL.
             liar.say(Wire.auth("mallory")).until("<success.*");
             bind(liar);
             liar.say("<presence xmlns='jabber:client' to='" + ROOM + "/mallory'>" + x + "</presence>");

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0313 and XEP-0059. */
+/** Tests the room archive (XEP-0313) and its paging (XEP-0059). */
 final class RoomArchiveTest extends RoomScene {
     private static final String METADATA = "<metadata xmlns='urn:xmpp:mam:2'/>";
 
@@ -25,7 +25,7 @@ final class RoomArchiveTest extends RoomScene {
                 + "</value></field></x>";
     }
 
-    /** One each second, by bob and carol in turns. */
+    /** Sends five messages, one per second, alternating between bob and carol. */
     private List<String> five() throws Exception {
         List<String> ids = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -35,7 +35,7 @@ final class RoomArchiveTest extends RoomScene {
         return ids;
     }
 
-    /** What dave gets, with a full stop when he is told that this is all. */
+    /** Returns the bodies that dave receives, followed by a period if the result is complete. */
     private String found(String query) throws Exception {
         List<Stanza> all = archive(dave, ROOM, query);
         assertDone(last(all));

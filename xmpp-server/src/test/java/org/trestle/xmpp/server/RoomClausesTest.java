@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** The clauses of XEP-0045 beside its main road. */
+/** Tests the less common clauses of XEP-0045. */
 final class RoomClausesTest extends RoomScene {
 
     @Test

@@ -8,7 +8,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** XEP-0410 and XEP-0249. */
+/** Tests self-ping (XEP-0410) and direct invitations (XEP-0249). */
 final class RoomExtensionsTest extends RoomScene {
     @Test
     void theRoomAnswersTheSelfPingOfEachClientUnderOneName() throws Exception {

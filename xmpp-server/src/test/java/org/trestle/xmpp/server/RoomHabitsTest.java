@@ -29,7 +29,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What clients do in rooms that no example of XEP-0045 shows. */
+/** Tests client behavior in rooms that the examples of XEP-0045 do not cover. */
 final class RoomHabitsTest {
     private static final String HINTS = "urn:xmpp:hints";
     private static final String STATES = "http://jabber.org/protocol/chatstates";
@@ -57,7 +57,7 @@ final class RoomHabitsTest {
         return who.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, what));
     }
 
-    /** The answer; what comes before it is read, too. */
+    /** Sends a request and returns the reply, skipping earlier stanzas. */
     private static Iq ask(Peer who, Iq.Type type, String to, Element what) throws Exception {
         who.send(Iq.of(type, null, Jid.of(to), "q", what));
         while (true) {
@@ -143,7 +143,7 @@ final class RoomHabitsTest {
         enter(alice, "alice").expect();
         subject(alice);
         configure(alice);
-        // All in one write: enters, asks whether he is there, and whispers.
+        // One write contains the join, a self-ping and a private message.
         enter(bob, "bob");
         bob.send(Iq.of(Iq.Type.GET, null, in("bob"), "here", PING));
         bob.chat(in("alice"), "psst");

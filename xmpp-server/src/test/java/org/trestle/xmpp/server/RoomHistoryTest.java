@@ -15,11 +15,11 @@ import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Later readers get what those in the room were told, and nothing else. */
+/** The history contains exactly the messages that were delivered to the occupants. */
 final class RoomHistoryTest extends RoomScene {
     private static final String EVENTS = "room-events";
 
-    /** Bob's node does not know yet that he has lost his role. */
+    /** Bob's node has not yet applied the loss of his role. */
     private void bobSendsTooLate(String xml) throws Exception {
         cluster.log().lag(cluster.node(1).id, true);
         Row seat = Objects.requireNonNull(cluster.node(0).tables.get("room-occupants", ROOM + "/bob"));
@@ -61,7 +61,7 @@ final class RoomHistoryTest extends RoomScene {
         assertLacks("too late", last(enters(dave, "dave")));
     }
 
-    /** As from a backup. */
+    /** A backup restores all rows in one log entry in the same way. */
     @Test
     void whatComesAllAtOnceStaysThoughItsSenderHasGone() throws Exception {
         for (String each : List.of("a", "b", "c", "d")) {

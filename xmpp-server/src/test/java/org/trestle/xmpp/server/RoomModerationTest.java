@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** XEP-0425. */
+/** Tests moderated message retraction (XEP-0425). */
 final class RoomModerationTest extends RoomScene {
     private static String retract(String id, String reason) {
         return "<moderate xmlns='urn:xmpp:message-moderate:1' id='" + id

@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What people in a room do, and how it is read what they get. */
+/** Helpers that act as occupants and inspect the stanzas they receive. */
 final class RoomPeople {
     static final String MUC = "http://jabber.org/protocol/muc";
     static final String ROOM = "talk@conference.trestle.test";
@@ -68,7 +68,7 @@ final class RoomPeople {
                 "configure",
                 Element.of("query", MUC + "#owner").child(form.build()).build()));
         Stanza first = owner.expect();
-        if (first instanceof Message changed) { // not for a room that nobody could enter before
+        if (first instanceof Message changed) { // A locked room sends no configuration notice.
             assertEquals("104", codes(changed).get(0));
             return assertInstanceOf(Iq.class, owner.expect());
         }
@@ -82,7 +82,7 @@ final class RoomPeople {
                 .build();
     }
 
-    /** Alice's room with all three in it; nobody has anything left to read. */
+    /** Puts all three into Alice's room and consumes their pending stanzas. */
     static void together(Peer alice, Peer bob, Peer carol) throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What an occupant reads of his own presence. */
+/** Tests an occupant's self-presence. */
 final class RoomPresenceTest extends RoomScene {
     private Stanza daveSends(Presence.Type type, String nick, String id, Element... content) throws Exception {
         return reads(dave.send(new Presence(type, in(nick), null, id, null, Payload.of(content))), "code='110'");

@@ -14,13 +14,13 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** The settings that say what the people of a room get from each other. */
+/** Tests the settings for private messages, presence broadcast and the member list. */
 final class RoomPrivacyTest extends RoomScene {
     private static Peer whispers(Peer who) {
         return sends(who, Message.Type.CHAT, ROOM + "/carol", "<body>psst</body>");
     }
 
-    /** The presences that he reads until what he says now comes back. */
+    /** Sends a marker message and returns the presences that arrive before it is reflected. */
     private List<String> seenBy(Peer who) throws Exception {
         sends(who, Message.Type.GROUPCHAT, ROOM, "<body>mark</body>");
         return presences(upTo(who, each -> each.content().xml().contains("mark")));

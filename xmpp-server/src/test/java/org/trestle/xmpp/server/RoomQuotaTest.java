@@ -29,7 +29,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** No user, and no crowd of users, can take the memory that others need in rooms. */
+/** Neither one user nor many users can take the room memory that others need. */
 final class RoomQuotaTest extends RoomBudgetScene {
     /** Opens rooms with presences of falling sizes, each with a new user, until even an empty presence is refused. */
     private List<Peer> fill(Callable<Peer> users, Function<Integer, BareJid> rooms, int... sizes) throws Exception {

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0045 7.10, 7.12 and 9.9 over three nodes: alice owns the room. */
+/** Tests registration (XEP-0045 7.10, 7.12 and 9.9) on three nodes. Alice owns the room. */
 final class RoomRegistrationTest {
     private static final String MUC = "http://jabber.org/protocol/muc";
     private static final String REGISTER = "jabber:iq:register";
@@ -35,7 +35,7 @@ final class RoomRegistrationTest {
         bob = cluster.node(1).client("bob", "desk");
         carol = cluster.node(2).client("carol", "desk");
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
-        alice.expect(); // the subject
+        alice.expect(); // The subject.
     }
 
     @AfterEach
@@ -141,7 +141,7 @@ final class RoomRegistrationTest {
 
     @Test
     void whereOnlyMembersGetInTheOwnerIsAsked() throws Exception {
-        alice.send(Presence.of(Presence.Type.AVAILABLE, null, null)); // all nodes know it when they know what follows
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, null)); // Every node applies this before the next change.
         open(true);
         enter(bob, "bob").expectError(Condition.REGISTRATION_REQUIRED, ROOM + "/bob");
         assertEquals(Iq.Type.RESULT, register(bob, "bob"));
@@ -156,7 +156,7 @@ final class RoomRegistrationTest {
         Element form = form(MUC + "#register", answer);
         carol.send(Message.of(Message.Type.NORMAL, null, Jid.of(ROOM), form)).expectError(Condition.FORBIDDEN, ROOM);
         alice.send(Message.of(Message.Type.NORMAL, null, Jid.of(ROOM), form));
-        assertEquals(Iq.Type.RESULT, register(alice, "alice")); // comes behind it
+        assertEquals(Iq.Type.RESULT, register(alice, "alice")); // Processed after the approval.
         enter(bob, "bob").expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
         assertEquals(List.of("bob"), names(bob));
     }

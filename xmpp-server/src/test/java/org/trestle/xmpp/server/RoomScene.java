@@ -24,7 +24,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Alice's room with bob and carol in it, each on a node of their own; dave is outside. */
+/** A fixture with alice, bob and carol in Alice's room, each on a different node. Dave is not in the room. */
 abstract class RoomScene {
     static final String INFO = "<query xmlns='http://jabber.org/protocol/disco#info'/>";
 
@@ -49,7 +49,7 @@ abstract class RoomScene {
         cluster.close();
     }
 
-    /** All that he reads up to the first one of a kind, and that one. */
+    /** Returns the stanzas that the peer receives, up to and including the first match. */
     static List<Stanza> upTo(Peer who, Predicate<Stanza> last) throws Exception {
         List<Stanza> all = new ArrayList<>();
         do {
@@ -62,7 +62,7 @@ abstract class RoomScene {
         return all.get(all.size() - 1);
     }
 
-    /** The next one that has this text in it. */
+    /** Returns the next stanza that contains the text. */
     static Stanza reads(Peer who, String text) throws Exception {
         return last(upTo(who, each -> each.content().xml().contains(text)));
     }
@@ -90,13 +90,13 @@ abstract class RoomScene {
                         + "</x></query>");
     }
 
-    /** These very bytes. */
+    /** Sends a message with exactly this XML as its content. */
     static Peer sends(Peer who, Message.Type type, String to, String xml) {
         return who.send(
                 new Message(type, Jid.of(to), null, null, null, Payload.of(xml.getBytes(StandardCharsets.UTF_8))));
     }
 
-    /** The id that the room has given it. */
+    /** Sends a groupchat message and returns its stanza ID. */
     static String says(Peer who, String words) throws Exception {
         String body = "<body>" + words + "</body>";
         return stanzaId(reads(sends(who, Message.Type.GROUPCHAT, ROOM, body), body));
@@ -107,12 +107,12 @@ abstract class RoomScene {
                 .attribute("id"));
     }
 
-    /** What he reads when he enters, the subject last. */
+    /** Joins the room and returns the received stanzas, which end with the subject. */
     static List<Stanza> enters(Peer who, String nick, Element... more) throws Exception {
         return upTo(enter(who, nick, more), each -> each.content().xml().contains("<subject"));
     }
 
-    /** The results of a query of the archive, and the answer. */
+    /** Queries the archive and returns the results, followed by the IQ reply. */
     static List<Stanza> archive(Peer who, String room, String query) throws Exception {
         return ask(who, Iq.Type.SET, room, "<query xmlns='urn:xmpp:mam:2' queryid='a&amp;b'>" + query + "</query>")
                 .stream()
@@ -124,7 +124,7 @@ abstract class RoomScene {
         return "<set xmlns='http://jabber.org/protocol/rsm'>" + which + "</set>";
     }
 
-    /** The words in these, also those that are forwarded. */
+    /** Returns the message bodies, including forwarded ones. */
     static List<String> words(List<Stanza> all) {
         Pattern body = Pattern.compile("<body>(.*?)</body>");
         return all.stream()

@@ -15,7 +15,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0486. */
+/** Tests room avatars (XEP-0486). */
 final class RoomVCardTest extends RoomScene {
     private static final String EMPTY = "<vCard xmlns='vcard-temp'/>";
 
@@ -31,7 +31,7 @@ final class RoomVCardTest extends RoomScene {
         assertEquals(List.of("104"), codes(bob.expect()));
         assertEquals(
                 List.of(Element.parse(card("YW\n Jj", 1))), get(dave, EMPTY).children());
-        assertHas("<value>a9993e364706816aba3e25717850c26c9cd0d89d</value>", get(dave, INFO)); // of "abc"
+        assertHas("<value>a9993e364706816aba3e25717850c26c9cd0d89d</value>", get(dave, INFO)); // The hash of "abc".
         assertDone(set(alice, EMPTY));
         assertHas(EMPTY, get(dave, EMPTY));
         assertLacks("avatarhash", get(dave, INFO));

@@ -33,7 +33,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0045 over three nodes. */
+/** Tests XEP-0045 on three nodes. */
 final class RoomsTest {
     private TestCluster cluster;
     private Peer alice;
@@ -73,7 +73,7 @@ final class RoomsTest {
         enter(carol, "bob").expectError(Condition.CONFLICT, ROOM + "/bob");
     }
 
-    /** Three write at the same time on three nodes. */
+    /** Three occupants send concurrently through three nodes. */
     @Test
     void allReadTheSameInOneOrder() throws Exception {
         together(alice, bob, carol);
@@ -116,7 +116,7 @@ final class RoomsTest {
         carol.expectNothing();
     }
 
-    /** Each of the last two sees the other when he goes. */
+    /** Each of the last two occupants still sees the other when leaving. */
     @Test
     void aRoomEndsAlsoWhenTheLastTwoGoAtOnce() throws Exception {
         for (int round = 0; round < 20; round++) {
@@ -165,7 +165,7 @@ final class RoomsTest {
         subject(carol);
     }
 
-    /** More than one can be on its way into the log at once, from several nodes. */
+    /** Several messages from different nodes can be in flight at once. */
     @Test
     void aNewcomerReadsAlsoWhatWasSaidAtTheSameTime() throws Exception {
         together(alice, bob, carol);
@@ -246,7 +246,7 @@ final class RoomsTest {
                 Element.of("query", MUC + "#admin").child(item).build()));
     }
 
-    /** His node did not know it yet when it let him in. */
+    /** The user's node had not applied the ban when it admitted the user. */
     @Test
     void whoComesInWhileHeIsBannedGoesAgain() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
@@ -262,7 +262,7 @@ final class RoomsTest {
         assertEquals(List.of("301", "110"), codes(bob.expectPresence(Presence.Type.UNAVAILABLE, in("bob"))));
     }
 
-    /** The owner's node did not know yet that he was there. */
+    /** The owner's node had not yet applied the join. */
     @Test
     void whoHasJustComeIsBannedAsEverybodyElse() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
@@ -281,7 +281,7 @@ final class RoomsTest {
         alice.expectIq(Iq.Type.RESULT, "ban");
     }
 
-    /** Another node lets people in by what it knows itself. */
+    /** Other nodes admit users based on their own copy of the state. */
     @Test
     void whatAnOwnerIsToldToBeDoneCountsOnEveryNode() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
@@ -315,7 +315,7 @@ final class RoomsTest {
         bob.message(Message.Type.GROUPCHAT, ROOM, "hello").expectMessage("hello");
     }
 
-    /** A telephone and a computer are one person. */
+    /** A phone and a computer of one account appear as one occupant. */
     @Test
     void anAccountIsThereWithSeveralClientsUnderOneName() throws Exception {
         together(alice, bob, carol);
@@ -443,7 +443,10 @@ final class RoomsTest {
         assertFalse(read.content().xml().contains("carol's"));
     }
 
-    /** People come into a crowd together, some moments after they asked: whoever has gone meanwhile is not left in it. */
+    /**
+     * Joins of a large room are delayed and batched. A client that disconnects in the meantime must not remain in the
+     * room.
+     */
     @Test
     void inACrowdEachGetsAMessageUnderHisOwnAddress() throws Exception {
         together(alice, bob, carol);

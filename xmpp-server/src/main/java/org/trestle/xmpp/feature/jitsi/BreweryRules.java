@@ -7,7 +7,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** The rooms in which bridges and other helpers report themselves to the focus, every few seconds; to nobody else. */
+/**
+ * The rules of brewery rooms, in which video bridges and other service accounts report their status every few seconds.
+ * Only the focus receives these reports.
+ */
 record BreweryRules(Setup setup) implements RoomRules {
 
     @Override
@@ -19,7 +22,7 @@ record BreweryRules(Setup setup) implements RoomRules {
     public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
         return setup.isHelper(who)
                 ? null
-                : StanzaError.of(Condition.FORBIDDEN, "only accounts of " + setup.helpers() + " come in here");
+                : StanzaError.of(Condition.FORBIDDEN, "only accounts of " + setup.helpers() + " may join this room");
     }
 
     @Override

@@ -20,13 +20,16 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * {@code focus.D}, where clients write to Jicofo without knowing its session. Jicofo reads who has asked in the resource, {@code
- * focus.D/somebody@D/resource}, answers to that address, and the client gets it from {@code focus.D}.
+ * Proxies {@code focus.D}, the address at which clients reach Jicofo without knowing its full JID. Jicofo sees the
+ * client in the resource of the sender, {@code focus.D/user@D/resource}, and replies to that address. The client
+ * receives the reply from {@code focus.D}.
  */
 final class FocusAlias implements DomainService {
     private static final String LABEL = "focus.";
 
-    /** What an id begins with while Jicofo has a request for a conference: its answer is known by it. */
+    /**
+     * The prefix added to the ID of a conference request while Jicofo handles it, so that the reply can be recognized.
+     */
     private static final String ASKED = "conference:";
 
     private final Setups setups;
@@ -60,11 +63,11 @@ final class FocusAlias implements DomainService {
         } else if (to.resource() == null) {
             ask(setup, stanza, from, source);
         } else {
-            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus answers to this address"));
+            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus may send to this address"));
         }
     }
 
-    /** The session of Jicofo: the newest, for one that has died may still be there. */
+    /** Returns Jicofo's newest session, because a dead session may still be bound. */
     private @Nullable Jid session(Setup setup) {
         List<Binding> all = directory.bindings(setup.focus().toString());
         Binding newest = null;
@@ -96,7 +99,9 @@ final class FocusAlias implements DomainService {
         }
         Jid alias = Jid.parse(setup.alias() + "/" + from);
         if (!(alias instanceof DomainJid)) {
-            refuse(stanza, StanzaError.of(Condition.JID_MALFORMED, "your address is too long for the focus"));
+            refuse(
+                    stanza,
+                    StanzaError.of(Condition.JID_MALFORMED, "your JID is too long to be forwarded to the focus"));
             return;
         }
         Stanza packed = stanza.withFrom(alias).withTo(focus);
@@ -105,7 +110,7 @@ final class FocusAlias implements DomainService {
 
     private void answer(Setup setup, Stanza stanza, String whom, @Nullable Source source) {
         if (!(Jid.parse(whom) instanceof FullJid client)) {
-            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "this is nobody's address"));
+            refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "the resource must be the full JID of a client"));
             return;
         }
         Stanza unpacked = stanza.withFrom(Jid.of(setup.alias())).withTo(client);
@@ -117,7 +122,7 @@ final class FocusAlias implements DomainService {
         }
     }
 
-    /** Jicofo, or its node, went while it had the request. */
+    /** Returns whether the reply shows that Jicofo or its node failed while handling the request. */
     private static boolean isGone(Iq answer) {
         Element error = answer.child("error", Namespaces.CLIENT);
         return error != null
@@ -125,7 +130,10 @@ final class FocusAlias implements DomainService {
                         || error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null);
     }
 
-    /** With this a client asks again, 1, 2, 4 seconds later; an error would be the end for it. {@code asked} is from the client. */
+    /**
+     * Returns a reply that makes the client retry after 1, 2 and 4 seconds, whereas an error would make it give up.
+     * {@code asked} is the client's request.
+     */
     private static Iq notReady(Setup setup, Iq asked) {
         Element conference = Element.of("conference", Jitsi.FOCUS)
                 .attribute("ready", "false")

@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Keeps outsiders away from all addresses of an installation that requires tokens: its rooms, its services, its focus
- * and the accounts of its helpers. The rules of the rooms apply the same check to a request to enter.
+ * and its service accounts. The room rules apply the same check to joins.
  */
 record InstallationGuard(Setups setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
         implements RouteHooks.Screen {

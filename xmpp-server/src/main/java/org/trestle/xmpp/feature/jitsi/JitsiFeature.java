@@ -26,13 +26,13 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** What Jitsi Meet wants from its server; of use where {@link Setups} has an installation. */
+/** The server side of Jitsi Meet. It is active for the installations in {@link Setups}. */
 public final class JitsiFeature implements Feature {
     private final MucFeature muc;
     private final List<JitsiService> services;
     private volatile Map<String, RoomRules> byDomain = Map.of();
 
-    /** {@code muc} is installed before. */
+    /** {@code muc} must be installed before this feature. */
     public JitsiFeature(MucFeature muc, List<JitsiService> services) {
         this.muc = muc;
         this.services = List.copyOf(services);
@@ -43,7 +43,7 @@ public final class JitsiFeature implements Feature {
         return new FeatureInfo("Jitsi Meet", "Rooms and services for its clients, focus and bridges", "2026-08");
     }
 
-    /** There is no document: what its programs send is all there is to go by. */
+    /** There is no specification to list; the behavior follows what Jitsi's programs send. */
     @Override
     public List<FeatureInfo> implemented() {
         return List.of();
@@ -75,7 +75,10 @@ public final class JitsiFeature implements Feature {
                 : List.of(welcome(context.discovery().server(newcomer.domain()), newcomer)));
     }
 
-    /** All that a client would ask for next: what there is at its domain, and what the services beside can do. */
+    /**
+     * Builds the message that spares a new client its discovery requests: the identities of its domain, and the
+     * features of the domain and its services.
+     */
     private Message welcome(Description domain, FullJid newcomer) {
         Set<String> features = new TreeSet<>(domain.features());
         for (JitsiService each : services) {

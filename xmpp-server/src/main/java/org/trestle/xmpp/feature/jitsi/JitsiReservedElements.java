@@ -8,7 +8,7 @@ import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The elements that Jitsi's client believes to come from the server. The client selects them by local name, or by an
+ * The elements that Jitsi's client trusts to come from the server. The client selects them by local name, or by an
  * {@code xmlns} attribute in any namespace, so these filters ignore namespaces.
  */
 final class JitsiReservedElements {

@@ -4,28 +4,37 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 
-/** One of the small services beside the rooms, the same for all installations. The documentation of the package says how to add one. */
+/**
+ * A service that accompanies meetings, such as polls or the lobby. One instance serves all installations. The package
+ * documentation explains how to add one.
+ */
 public interface JitsiService {
 
-    /** What its address begins with, such as {@code polls}. */
+    /** Returns the first label of the service's domain, such as {@code polls}. */
     String label();
 
-    /** The type of the identity by which clients find it, such as {@code polls}; null when they do not look for it. */
+    /**
+     * Returns the identity type by which clients discover the service, such as {@code polls}, or null if they do not
+     * look for it.
+     */
     @Nullable
     String type();
 
-    /** Called once, before anything else. */
+    /** Called once, before the service handles any request. */
     void begin(Meetings meetings);
 
-    /** Somebody who is in a meeting wants something. On the loop of his session: nothing may block. */
+    /**
+     * Handles a request from a participant of a meeting. Runs on the event loop of the participant's session and must
+     * not block.
+     */
     default void take(MeetingRequest request) {}
 
-    /** What it adds to the rules of meetings. */
+    /** Returns the rules that the service adds to meeting rooms. */
     default RoomRules inMeetings() {
         return RoomRules.USUAL;
     }
 
-    /** What the rooms at its address add to the rules of meetings; null when there are none. */
+    /** Returns the additional rules for rooms on the service's own domain, or null if it has no rooms. */
     default @Nullable RoomRules ownRooms() {
         return null;
     }
@@ -35,7 +44,10 @@ public interface JitsiService {
         return null;
     }
 
-    /** Whether these are meetings themselves: the focus makes them, and what other services add is there, too. */
+    /**
+     * Returns whether the service's rooms are meetings themselves. The focus then creates them, and the rules of the
+     * other services apply.
+     */
     default boolean hasMeetings() {
         return false;
     }

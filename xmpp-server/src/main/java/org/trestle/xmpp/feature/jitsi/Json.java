@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** JSON inside of stanzas, and in rows that keep what clients have sent. */
+/** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
 public final class Json {
     private static final JsonFactory FACTORY = new JsonFactory();
     private static final int MOST_DEPTH = 20;
@@ -27,27 +27,32 @@ public final class Json {
 
     private Json() {}
 
-    /** The element {@code json-message} with this object in it. */
+    /** Returns a {@code json-message} element that contains the object. */
     public static Element message(Members members) {
         return carrier(object(members)).build();
     }
 
-    /** The same with the room that it is about, which the focus wants to read outside of it. */
+    /**
+     * Returns a {@code json-message} element with a {@code room} attribute, which the focus requires outside the JSON.
+     */
     public static Element message(BareJid room, Members members) {
         return carrier(object(members)).attribute("room", room.toString()).build();
     }
 
-    /** The same with an object that there is. */
+    /** Returns a {@code json-message} element that contains an existing object. */
     public static Element message(Map<String, @Nullable Object> object) {
         return carrier(text(object)).build();
     }
 
-    /** Clients resolve entities once more before they parse: one for a quotation mark would end the string that it stands in. */
+    /**
+     * Escapes ampersands, because clients resolve entities a second time before parsing. An entity for a quotation mark
+     * would end its JSON string.
+     */
     private static Element.Builder carrier(String json) {
         return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));
     }
 
-    /** One object. */
+    /** Serializes one object. */
     public static String object(Members members) {
         return text(json -> {
             json.writeStartObject();
@@ -56,7 +61,10 @@ public final class Json {
         });
     }
 
-    /** An object to keep or to write, with these members in this order: names and values in turn. */
+    /**
+     * Returns a mutable object that preserves the order of its members. The arguments alternate between names and
+     * values.
+     */
     public static Map<String, @Nullable Object> of(Object... namesAndValues) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         for (int i = 0; i < namesAndValues.length; i += 2) {
@@ -65,14 +73,14 @@ public final class Json {
         return object;
     }
 
-    /** The same object, as what it is. */
+    /** Returns a typed copy of a parsed object. */
     public static Map<String, @Nullable Object> of(Map<?, ?> read) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         read.forEach((name, value) -> object.put(String.valueOf(name), value));
         return object;
     }
 
-    /** What {@link #read} has read, or was made of the same classes. */
+    /** Serializes a value that consists of the types that {@link #read} returns. */
     public static String text(@Nullable Object value) {
         return text(json -> write(json, value));
     }
@@ -112,7 +120,7 @@ public final class Json {
         }
     }
 
-    /** The members of an object; null when the text is none, or nests too deeply. */
+    /** Parses an object. Returns null if the text is not a JSON object or is nested too deeply. */
     public static @Nullable Map<String, @Nullable Object> read(String text) {
         try (JsonParser json = FACTORY.createParser(text)) {
             return json.nextToken() == JsonToken.START_OBJECT ? object(json, 1) : null;
@@ -123,7 +131,7 @@ public final class Json {
 
     private static @Nullable Object value(JsonParser json, int depth) throws IOException {
         if (depth > MOST_DEPTH) {
-            throw new IOException("too deep");
+            throw new IOException("JSON is nested too deeply");
         }
         return switch (json.currentToken()) {
             case START_OBJECT -> object(json, depth + 1);

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 
-/** What one service keeps of each meeting, as a JSON object: without members there is no row. Any thread. */
+/** Stores one JSON object per meeting for a service. An empty object has no row. Thread-safe. */
 public final class JsonData {
 
-    /** Told of each change on each node, in the order of the log, on the thread that applies it. */
+    /** Called for each change on every node, in log order, on the thread that applies the log. */
     @FunctionalInterface
     public interface Listener {
         void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after);
@@ -30,23 +30,26 @@ public final class JsonData {
         return new JsonData(data.by(request));
     }
 
-    /** A copy, which the caller may change. */
+    /** Returns a copy that the caller may modify. */
     public Map<String, @Nullable Object> get(BareJid room) {
         return read(data.get(room));
     }
 
-    /** As {@link MeetingData#change(BareJid, MeetingData.Edit)}: {@code edit} changes what it is given, perhaps more than once. */
+    /**
+     * Like {@link MeetingData#change(BareJid, MeetingData.Edit)}. {@code edit} modifies its argument, and may be called
+     * more than once.
+     */
     public CompletionStage<Boolean> change(BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
         return data.change(room, now -> edited(now, edit));
     }
 
-    /** The same; {@code more} adds what is written with it, when something is. */
+    /** Changes the object. If it differs, {@code more} adds further writes to the same change. */
     public CompletionStage<Boolean> change(
             BareJid room, Consumer<Map<String, @Nullable Object>> edit, Consumer<Change.Builder> more) {
         return data.change(room, now -> edited(now, edit), more);
     }
 
-    /** The same as a part of something else that is written. */
+    /** Adds the edit to a larger change. */
     public void change(Change.Builder change, BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
         data.change(change, room, now -> edited(now, edit));
     }

@@ -12,20 +12,22 @@ import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 
-/** What one service keeps of each meeting: one row, which ends with the room. Any thread. */
+/** Stores one row per meeting for a service. The row is deleted with the room. Thread-safe. */
 public final class MeetingData {
-    /** What a row can have. */
+    /** The maximum size of a row. */
     public static final int MOST_BYTES = 128 << 10;
 
     private static final int ATTEMPTS = 20;
 
-    /** Makes the next state of the last one; null stands for nothing, and the same array for no change. */
+    /**
+     * Computes the next value from the current one. Null means no row, and returning the same array means no change.
+     */
     @FunctionalInterface
     public interface Edit {
         byte @Nullable [] of(byte @Nullable [] now);
     }
 
-    /** Told of each change on each node, in the order of the log, on the thread that applies it. */
+    /** Called for each change on every node, in log order, on the thread that applies the log. */
     @FunctionalInterface
     public interface Listener {
         void changed(BareJid room, byte @Nullable [] before, byte @Nullable [] after);
@@ -71,15 +73,15 @@ public final class MeetingData {
     }
 
     /**
-     * Changes what is kept as it is now, again when somebody else was faster.
+     * Applies an edit to the current value, and retries after a conflict.
      *
-     * @return false when it was not changed: the room has ended, or this would be too much
+     * @return false if the edit was not stored because the room has ended or a limit would be exceeded
      */
     public CompletionStage<Boolean> change(BareJid room, Edit edit) {
         return change(room, edit, more -> {});
     }
 
-    /** The same; {@code more} adds what is written with it, when something is. */
+    /** Applies an edit. If the value differs, {@code more} adds further writes to the same change. */
     public CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more) {
         return change(room, edit, more, 1);
     }
@@ -106,7 +108,7 @@ public final class MeetingData {
                         : change(room, edit, more, number + 1));
     }
 
-    /** Changes it as a part of something else that is written, and fails with it when somebody else was faster. */
+    /** Adds the edit to a larger change, which then fails as a whole after a concurrent write. */
     void change(Change.Builder change, BareJid room, Edit edit) {
         Row row = tables.get(table, room.toString());
         byte[] before = value(row);

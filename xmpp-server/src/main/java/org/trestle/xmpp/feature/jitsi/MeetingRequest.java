@@ -13,11 +13,11 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What somebody in a meeting sends to a service.
+ * A message from a participant of a meeting to a service.
  *
- * @param element the first of the message
- * @param room the meeting, or the breakout room, that the sender means and is in
- * @param reply brings something back to him
+ * @param element the first child of the message
+ * @param room the meeting or breakout room that the request concerns; the sender is an occupant of it
+ * @param reply sends a stanza back to the sender
  */
 public record MeetingRequest(
         Message message, Element element, Setup setup, BareJid room, Occupant sender, Consumer<Stanza> reply) {
@@ -29,7 +29,7 @@ public record MeetingRequest(
         }
     }
 
-    /** Whether he runs the meeting; who does not is told so. */
+    /** Returns whether the sender is a moderator. If not, it replies with an error. */
     public boolean isOfModerator() {
         boolean may = sender.role() == Role.MODERATOR;
         if (!may) {
@@ -38,7 +38,7 @@ public record MeetingRequest(
         return may;
     }
 
-    /** Tells him when what he wanted was not written. */
+    /** Replies with an error if the change is not committed. */
     public void awaits(CompletionStage<Boolean> change) {
         change.whenComplete((written, failed) -> {
             if (failed != null) {

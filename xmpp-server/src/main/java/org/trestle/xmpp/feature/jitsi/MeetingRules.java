@@ -28,9 +28,12 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** The rooms in which people meet: the focus makes them, and they are gone with the last one. Services add their own rules. */
+/**
+ * The rules of meeting rooms: the focus creates them, and they end when the last occupant leaves. It combines the rules
+ * that the services add.
+ */
 final class MeetingRules implements RoomRules {
-    /** When each has begun, in ms. */
+    /** The table with the creation time of each meeting, in milliseconds since the epoch. */
     static final String BEGUN = Rooms.BELONGINGS + "begun";
 
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
@@ -66,14 +69,15 @@ final class MeetingRules implements RoomRules {
         more.forEach(each -> each.founded(change, room, now));
     }
 
-    /** Clients know the focus by its name, and its requests count as those of the server. */
+    /** Clients recognize the focus by its nickname, and trust its requests as if they came from the server. */
     @Override
     public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
         if (nick.equals(Jitsi.FOCUS_NICK) && !setup.isFocus(who)) {
-            return StanzaError.of(Condition.CONFLICT, "only the focus has this name");
+            return StanzaError.of(Condition.CONFLICT, "this nickname is reserved for the focus");
         }
         if (!setup.isHelper(who) && !NICK.matcher(nick).matches()) {
-            return StanzaError.of(Condition.NOT_ALLOWED, "a name in a meeting has letters, digits and _ only");
+            return StanzaError.of(
+                    Condition.NOT_ALLOWED, "a nickname in a meeting may contain only letters, digits and _");
         }
         return first(each -> each.naming(room, nick, who));
     }

@@ -15,7 +15,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What services share: the meetings, what is kept of them, and a way to the people in them. Any thread. */
+/**
+ * The facilities that all services share: the rooms, storage per meeting, and messages to participants. Thread-safe.
+ */
 public final class Meetings {
     private final FeatureContext context;
     private final Rooms rooms;
@@ -41,25 +43,28 @@ public final class Meetings {
         return context.site().timers();
     }
 
-    /** Relays for media, and whatever else is told to clients. */
+    /** Returns the media relays and other external services that are advertised to clients. */
     public ExternalServices services() {
         return context.site().services();
     }
 
-    /** What a service of this name keeps, and who is told on each node when it changes. */
+    /** Returns the storage with this name. The listener is called on every node when it changes. */
     public MeetingData data(String name, MeetingData.Listener changed) {
         MeetingData data = new MeetingData(context.site().cluster().tables(), rooms, name, quota);
         context.untilClosed(data.follow(changed));
         return data;
     }
 
-    /** The same for what is a JSON object. */
+    /** Like {@link #data}, for a JSON object. */
     public JsonData json(String name, JsonData.Listener changed) {
         return new JsonData(data(
                 name, (room, before, after) -> changed.changed(room, JsonData.read(before), JsonData.read(after))));
     }
 
-    /** The installation that a meeting, or a room at the address of a service, belongs to; null when it was disabled. */
+    /**
+     * Returns the installation of a meeting or of a room on a service's domain, or null if the installation has been
+     * disabled.
+     */
     public @Nullable Setup setup(BareJid room) {
         Setup ofMeeting = setups.ofMeetings(room.domain());
         return ofMeeting == null
@@ -67,7 +72,7 @@ public final class Meetings {
                 : ofMeeting;
     }
 
-    /** What a service says to somebody in a room: at his real address, and from its own. */
+    /** Builds a message from a service's domain to the real JID of an occupant. */
     public List<Stanza> message(JitsiService from, BareJid room, Occupant to, Element content) {
         Setup setup = setup(room);
         return setup == null
@@ -75,7 +80,10 @@ public final class Meetings {
                 : List.of(Message.of(Message.Type.NORMAL, Jid.of(setup.service(from.label())), to.jid(), content));
     }
 
-    /** Tells those in a room who are connected to this node. For what each node hears of: together they tell everybody, once. */
+    /**
+     * Sends a message to the matching occupants that are connected to this node. Use it for events that every node
+     * observes; each occupant then gets the message exactly once.
+     */
     public void tell(JitsiService from, BareJid room, Predicate<Occupant> whom, Element content) {
         for (Occupant each : rooms.in(room)) {
             Endpoint here = whom.test(each) ? endpoint(each) : null;
@@ -86,7 +94,7 @@ public final class Meetings {
         }
     }
 
-    /** Tells one of them, wherever he is connected. */
+    /** Sends a message to one occupant on any node. */
     public void tell(JitsiService from, BareJid room, Occupant whom, Element content) {
         message(from, room, whom, content).forEach(each -> context.switchboard().route(each, null));
     }

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Takes what comes to the addresses of services, and finds out which meeting it is about. */
+/** Dispatches the stanzas that are addressed to services, and determines the meeting that a request concerns. */
 final class ServiceDesk implements DomainService {
     private static final String INFO = "http://jabber.org/protocol/disco#info";
     private static final String PING = "urn:xmpp:ping";
@@ -95,20 +95,23 @@ final class ServiceDesk implements DomainService {
     private void message(Message message, Setup setup, JitsiService service, Endpoint sender) {
         List<Element> content = message.content().elements();
         if (content.isEmpty()) {
-            refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "there is nothing in this message"));
+            refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "the message is empty"));
             return;
         }
         Element element = content.get(0);
         BareJid room = room(element.attribute("room"), setup, sender);
         Occupant who = room == null ? null : rooms.with(room, sender.id());
         if (room == null || who == null) {
-            refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are in no meeting"));
+            refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
             return;
         }
         service.take(new MeetingRequest(message, element, setup, room, who, reply -> reply(sender, reply)));
     }
 
-    /** The one that he names, else the one of his URL, else the one that he is in: a breakout room has another name. */
+    /**
+     * Returns the room that the request names, or else the room in the session's URL, or else any meeting that the
+     * sender is in. The last case covers breakout rooms, whose names differ from the URL.
+     */
     private @Nullable BareJid room(@Nullable String named, Setup setup, Endpoint sender) {
         if (named != null
                 && Jid.parse(named) instanceof BareJid room

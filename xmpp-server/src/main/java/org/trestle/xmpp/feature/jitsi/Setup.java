@@ -9,56 +9,59 @@ import org.trestle.xmpp.jid.Jid;
 /**
  * One installation of Jitsi Meet.
  *
- * @param domain that people log in to
- * @param rooms the domain of its meetings
- * @param breweries the domain of the rooms in which bridges report themselves
+ * @param domain the domain that participants log in to
+ * @param rooms the domain of the meeting rooms
+ * @param breweries the domain of the rooms in which video bridges report their status
  */
 public record Setup(String domain, String rooms, String breweries) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** As Jitsi's packages for Debian name the parts, or its images for Docker. */
+    /** Returns an installation with the domain names of Jitsi's Debian packages or of its Docker images. */
     public static Setup of(String domain, boolean docker) {
         return docker
                 ? new Setup(domain, "muc." + domain, "internal-muc." + domain)
                 : new Setup(domain, "conference." + domain, "internal.auth." + domain);
     }
 
-    /** Where the accounts of focus and bridges are. */
+    /** Returns the domain of the accounts of the focus and the video bridges. */
     public String helpers() {
         return "auth." + domain;
     }
 
-    /** Where people log in without an account when {@link #domain} wants one. */
+    /** Returns the domain for anonymous logins, which is used when {@link #domain} requires an account. */
     public String guests() {
         return "guest." + domain;
     }
 
-    /** Whether people log in to this domain. */
+    /** Returns whether participants log in to this domain. */
     boolean hasPeople(String at) {
         return at.equals(domain) || at.equals(guests());
     }
 
-    /** The account of Jicofo. */
+    /** Returns the account of Jicofo. */
     public BareJid focus() {
         return BareJid.of("focus@" + helpers());
     }
 
-    /** Where clients find Jicofo, whoever it is. */
+    /** Returns the address at which clients reach Jicofo, independent of its session. */
     public String alias() {
         return "focus." + domain;
     }
 
-    /** The address of a service. */
+    /** Returns the domain of a service. */
     public String service(String label) {
         return label + "." + domain;
     }
 
-    /** Focus, bridges, and the browsers that record or write along, which have a domain that clients do not show. */
+    /**
+     * Returns whether the user is a service account: the focus, a video bridge, or a recorder or transcriber on a
+     * domain that clients hide.
+     */
     public boolean isHelper(Jid who) {
         return hasHelpers(who.domain());
     }
 
-    /** Whether the accounts of this domain are helpers. */
+    /** Returns whether this domain contains service accounts. */
     boolean hasHelpers(String at) {
         return at.equals(helpers()) || at.equals("recorder." + domain) || at.equals("hidden." + domain);
     }
@@ -67,19 +70,22 @@ public record Setup(String domain, String rooms, String breweries) {
         return who.bare().equals(focus());
     }
 
-    /** Whether meetings are at this domain: each tenant has one of his own, such as {@code conference.tenant.example.com}. */
+    /**
+     * Returns whether this domain hosts meetings. Each tenant has its own domain, such as
+     * {@code conference.tenant.example.com}.
+     */
     boolean hasMeetings(String at) {
         if (at.equals(rooms)) {
             return true;
         }
-        int label = rooms.length() - domain.length(); // with its dot
+        int label = rooms.length() - domain.length(); // Includes the dot.
         return at.length() > rooms.length() + 1
                 && at.endsWith("." + domain)
                 && at.startsWith(rooms.substring(0, label))
                 && at.lastIndexOf('.', at.length() - domain.length() - 2) == label - 1;
     }
 
-    /** The meeting of this name; null when it is no name. */
+    /** Returns the JID of the meeting with this name, or null if the name is invalid. */
     @Nullable
     BareJid meeting(String name, String tenant) {
         String at =
@@ -87,28 +93,31 @@ public record Setup(String domain, String rooms, String breweries) {
         return Jid.parse(name + "@" + at) instanceof BareJid room ? room : null;
     }
 
-    /** Whose the meetings at this domain are; empty when they are no tenant's. */
+    /** Returns the tenant of a meeting domain, or an empty string if it has none. */
     String tenant(String at) {
         return at.equals(rooms)
                 ? ""
                 : at.substring(rooms.length() - domain.length(), at.length() - domain.length() - 1);
     }
 
-    /** The room of this meeting at the address of a service; that of a tenant's begins with its name in brackets. */
+    /**
+     * Returns the meeting's companion room on the domain of a service. For a tenant's meeting, the name starts with the
+     * tenant in brackets.
+     */
     public BareJid beside(BareJid meeting, String label) {
         String tenant = tenant(meeting.domain());
         boolean plain = tenant.isEmpty() && !meeting.local().startsWith("[");
         return BareJid.of((plain ? "" : "[" + tenant + "]") + meeting.local() + "@" + service(label));
     }
 
-    /** The meeting that such a room belongs to; null when its name is none. */
+    /** Returns the meeting that a companion room belongs to, or null if the name is invalid. */
     public @Nullable BareJid meeting(BareJid beside) {
         String name = beside.local();
         int end = name.startsWith("[") ? name.indexOf(']') : -1;
         return end < 0 ? meeting(name, "") : meeting(name.substring(end + 1), name.substring(1, end));
     }
 
-    /** Where bridges report themselves. */
+    /** Returns the room in which video bridges report their status. */
     public BareJid brewery() {
         return BareJid.of("jvbbrewery@" + breweries);
     }

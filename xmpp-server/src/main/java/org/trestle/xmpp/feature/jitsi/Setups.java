@@ -10,9 +10,9 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
-/** The installations of Jitsi Meet that this server has. One volatile read a question. */
+/** The installations of Jitsi Meet on this server. A lookup costs one volatile read. */
 public final class Setups {
-    /** The replicated table: the domain of each. */
+    /** The replicated table, with one row per installation, keyed by domain. */
     public static final String TABLE = "jitsi";
 
     private final Tables tables;
@@ -38,18 +38,18 @@ public final class Setups {
         known = fresh;
     }
 
-    /** In order. */
+    /** Returns all installations, sorted by domain. */
     public static List<Setup> all(Tables tables) {
         return tables.rows(TABLE).stream().map(Setup::decode).toList();
     }
 
-    /** Null when there is none. */
+    /** Returns null if the domain has no installation. */
     public static @Nullable Setup of(Tables tables, String domain) {
         Row row = tables.get(TABLE, domain);
         return row == null ? null : Setup.decode(row);
     }
 
-    /** Adds to a change that there is this one. */
+    /** Adds the write of an installation to a change. */
     public static Change.Builder put(Change.Builder change, Setup setup) {
         return change.put(TABLE, setup.domain(), setup.encode());
     }
@@ -58,7 +58,7 @@ public final class Setups {
         return known.values();
     }
 
-    /** Whose people log in to this domain; null when there is none. */
+    /** Returns the installation with this login domain, or null if there is none. */
     public @Nullable Setup at(String domain) {
         return known.get(domain);
     }

@@ -1,21 +1,25 @@
 /**
- * Jitsi Meet: what its programs want from their server beyond rooms. A {@link org.trestle.xmpp.feature.jitsi.Setup} is a domain {@code
- * D} for conferences; `xmpp jitsi enable` writes it down for all nodes.
+ * The server-side services that Jitsi Meet needs in addition to rooms. A {@link org.trestle.xmpp.feature.jitsi.Setup}
+ * describes the installation on a domain {@code D}; {@code xmpp jitsi enable} stores it in the replicated state.
  *
- * <p><b>A further service</b>, such as polls at {@code polls.D}:
+ * <p>To add a service, such as polls at {@code polls.D}:
  *
  * <ol>
- *   <li>A package {@code feature.jitsi.<name>} with a class that implements {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and a
- *       line in {@code Features.jitsi()}. It says its label ({@code polls}) and the type by which clients find it in what {@code D} says
- *       of itself; from then on {@code polls.D} is served, in set-ups of earlier releases, too.
- *   <li>{@code take} gets a message with the meeting and the occupant who sent it; who is in none has been refused.
- *   <li>What it keeps of a meeting is one row of {@link org.trestle.xmpp.feature.jitsi.MeetingData}, or a JSON object in one ({@link
- *       org.trestle.xmpp.feature.jitsi.JsonData}), which ends with the room. It only changes the row. Each node hears of that in the order of the log, and tells the people who are connected to it ({@link
- *       org.trestle.xmpp.feature.jitsi.Meetings#tell}): so all read one order, and any node carries on.
- *   <li>What it adds to the rules of meetings (who gets in, what a newcomer reads first, what a room says of itself) are {@link
- *       org.trestle.xmpp.feature.muc.model.RoomRules} from {@code inMeetings}; when people enter rooms at its own address, from {@code
- *       ownRooms}. What happens in rooms: {@link org.trestle.xmpp.feature.muc.model.RoomListener}.
- *   <li>A test with {@code Conference}, like {@code JitsiRoomsTest}: focus and people on several nodes.
+ * <li>Create a package {@code feature.jitsi.<name>} with a class that implements
+ *     {@link org.trestle.xmpp.feature.jitsi.JitsiService}, and add a line to {@code Features.jitsi()}. The class
+ *     provides its label ({@code polls}) and the identity type by which clients discover it on {@code D}. The server
+ *     then serves {@code polls.D}, also for installations that earlier releases created.
+ * <li>Handle requests. Each comes with its meeting and its sender; senders outside a meeting have already been refused.
+ * <li>Store the state of a meeting in one row of {@link org.trestle.xmpp.feature.jitsi.MeetingData} or
+ *     {@link org.trestle.xmpp.feature.jitsi.JsonData}, which is deleted with the room. A request only changes the row.
+ *     Each node observes the change in log order and notifies its own participants
+ *     ({@link org.trestle.xmpp.feature.jitsi.Meetings#tell}), so all participants see the same order and any node can
+ *     fail.
+ * <li>Return {@link org.trestle.xmpp.feature.muc.model.RoomRules} from {@code inMeetings} to affect admission, the
+ *     stanzas of a join or service discovery, and from {@code ownRooms} if the service has rooms on its own domain.
+ *     Observe room events with a {@link org.trestle.xmpp.feature.muc.model.RoomListener}.
+ * <li>Write a test with {@code Conference}, like {@code JitsiRoomsTest}, with the focus and participants on several
+ *     nodes.
  * </ol>
  */
 @NullMarked

@@ -22,7 +22,10 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Keeps the lists and tells those concerned. Whoever comes while a medium is moderated starts muted, says the metadata. */
+/**
+ * Stores the audio and video moderation state of meetings, and notifies the affected participants. While a media type
+ * is moderated, the room metadata makes new participants start muted.
+ */
 public final class AvModeration implements JitsiService {
     static final String TYPE = "av_moderation";
     private static final String START_MUTED = "startMuted";
@@ -79,7 +82,7 @@ public final class AvModeration implements JitsiService {
         return who.role() == Role.MODERATOR && !who.nick().equals(Jitsi.FOCUS_NICK);
     }
 
-    /** Moderators are on each list, also those who become one later. */
+    /** Adds a moderator to every list, including a participant who becomes a moderator later. */
     private void approve(BareJid room, Occupant moderator) {
         Map<String, @Nullable Object> now = data().get(room);
         String occupant = room + "/" + moderator.nick();
@@ -157,10 +160,10 @@ public final class AvModeration implements JitsiService {
                 .findFirst()
                 .orElse(null);
         if (whom == null || occupant == null) {
-            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is nobody of this address in the meeting"));
+            request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the meeting has no participant with this JID"));
         } else if (Moderation.of(data().get(room), media).enabled()) {
             request.awaits(lists(room, media, occupant, may));
-        } else if (may) { // a moderator only asks him to unmute himself
+        } else if (may) { // Without moderation, this is only a request to unmute.
             String by = room + "/" + request.sender().nick();
             meetings().tell(this, room, whom, new Notices(room, media).approved(true, by));
         }
@@ -206,7 +209,7 @@ public final class AvModeration implements JitsiService {
         }
     }
 
-    /** Clients listen only once they have seen themselves in the meeting. */
+    /** Sends the state after the join, because clients listen only once they have received their self-presence. */
     private void greet(BareJid room, Occupant newcomer) {
         Map<String, @Nullable Object> all = data().get(room);
         for (String media : Moderation.MEDIA) {

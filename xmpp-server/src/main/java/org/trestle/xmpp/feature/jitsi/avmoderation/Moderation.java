@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
 
 /**
- * How one medium of a meeting is moderated.
+ * The moderation state of one media type in a meeting.
  *
- * @param actor who has begun or ended it, as an occupant
- * @param whitelist occupants who may unmute themselves
- * @param startMuted what the metadata said of this medium before
+ * @param actor the occupant JID of the moderator who enabled or disabled moderation
+ * @param whitelist the occupant JIDs that may unmute
+ * @param startMuted the value in the room metadata before moderation was enabled
  */
 record Moderation(boolean enabled, String actor, List<String> whitelist, boolean startMuted) {
-    /** The media that there are. */
+    /** The supported media types. */
     static final List<String> MEDIA = List.of("audio", "video", "desktop");
 
     static Moderation of(Map<String, @Nullable Object> meeting, String media) {

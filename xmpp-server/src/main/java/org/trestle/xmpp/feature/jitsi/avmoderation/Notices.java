@@ -7,7 +7,7 @@ import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** What clients and the focus read about one medium of a meeting. */
+/** Builds the moderation notifications for one media type of a meeting, which clients and the focus receive. */
 record Notices(BareJid room, String media) {
 
     private void begin(JsonGenerator json) throws IOException {
@@ -16,7 +16,7 @@ record Notices(BareJid room, String media) {
         json.writeStringField("mediaType", media);
     }
 
-    /** To all: it is moderated now, or no longer. */
+    /** Notifies all occupants that moderation has been enabled or disabled. */
     Element enabled(Moderation now) {
         return Json.message(json -> {
             begin(json);
@@ -25,7 +25,7 @@ record Notices(BareJid room, String media) {
         });
     }
 
-    /** To moderators and the focus: the list. */
+    /** Sends the list of approved participants to the moderators and the focus. */
     Element whitelist(Moderation now, boolean removed) {
         return Json.message(json -> {
             begin(json);
@@ -39,7 +39,10 @@ record Notices(BareJid room, String media) {
         });
     }
 
-    /** To the one concerned: he may unmute himself, or no longer. {@code by}: who asks him to. */
+    /**
+     * Notifies one participant that permission to unmute has been granted or revoked. {@code by} is the moderator who
+     * asks the participant to unmute.
+     */
     Element approved(boolean may, @Nullable String by) {
         return Json.message(json -> {
             begin(json);

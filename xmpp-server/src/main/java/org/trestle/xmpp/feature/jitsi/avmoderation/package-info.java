@@ -1,6 +1,6 @@
 /**
- * Who may unmute himself: while a medium is moderated, only those on its list, kept by moderators at {@code avmoderation.D}. The
- * focus reads the lists, too, and mutes the others.
+ * Audio and video moderation at {@code avmoderation.D}. While a media type is moderated, only participants whom a
+ * moderator has approved may unmute. The focus also receives the lists, and mutes the other participants.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.avmoderation;

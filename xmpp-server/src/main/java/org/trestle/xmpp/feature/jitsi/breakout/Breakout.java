@@ -17,7 +17,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Keeps the list of breakout rooms of each meeting, which ends with it. */
+/** Stores the list of breakout rooms of each meeting. The list is deleted with the meeting. */
 public final class Breakout implements JitsiService {
     static final String TYPE = "breakout_rooms";
     static final String ACTION = "features/breakout-rooms/";
@@ -57,7 +57,7 @@ public final class Breakout implements JitsiService {
         all.rooms().listen(updates);
     }
 
-    /** The meeting is over: so are its breakout rooms, whichever node is first. */
+    /** Destroys the breakout rooms of a meeting that has ended. Every node tries, and the first one succeeds. */
     private void ended(Family family) {
         for (BareJid room : family.names().keySet()) {
             meetings()
@@ -74,7 +74,10 @@ public final class Breakout implements JitsiService {
         return Objects.requireNonNull(data);
     }
 
-    /** The meeting that a room belongs to, which can be the room itself; null when it is something else. */
+    /**
+     * Returns the main room that a room belongs to, which may be the room itself. Returns null if it is neither a
+     * meeting nor a breakout room.
+     */
     public @Nullable BareJid main(BareJid room) {
         Setup setup = meetings().setup(room);
         if (setup == null || !room.domain().equals(setup.service(label()))) {
@@ -120,14 +123,14 @@ public final class Breakout implements JitsiService {
         } else if (action.equals(ACTION + "move-to-room")) {
             move(request, main);
         } else {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "there is no " + action));
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "unknown breakout room action: " + action));
         }
     }
 
     private void add(MeetingRequest request, BareJid main) {
         if (family(main).names().size() >= MOST_ROOMS) {
             request.refuse(StanzaError.of(
-                    Condition.RESOURCE_CONSTRAINT, "a meeting has at most " + MOST_ROOMS + " breakout rooms"));
+                    Condition.RESOURCE_CONSTRAINT, "a meeting may have at most " + MOST_ROOMS + " breakout rooms"));
         } else {
             name(request, main, Family.room(request.setup().beside(main, label())));
         }
@@ -138,7 +141,7 @@ public final class Breakout implements JitsiService {
         String name = subject == null ? "" : subject;
         if (name.length() > MOST_CHARS) {
             request.refuse(StanzaError.of(
-                    Condition.NOT_ACCEPTABLE, "the name of a room has at most " + MOST_CHARS + " characters"));
+                    Condition.NOT_ACCEPTABLE, "the name of a room may have at most " + MOST_CHARS + " characters"));
         } else {
             request.awaits(data().by(request)
                     .change(main, kept -> Family.of(kept).with(room, name).put(kept)));
@@ -146,7 +149,9 @@ public final class Breakout implements JitsiService {
         }
     }
 
-    /** The breakout room that is named there; null when there is none, and he has been told. */
+    /**
+     * Returns the breakout room that the attribute names. If there is none, it replies with an error and returns null.
+     */
     private @Nullable BareJid room(MeetingRequest request, BareJid main, String attribute) {
         Jid named = Jid.parse(String.valueOf(request.element().attribute(attribute)));
         if (named instanceof BareJid room && family(main).names().containsKey(room)) {
@@ -156,7 +161,7 @@ public final class Breakout implements JitsiService {
         return null;
     }
 
-    /** Only asks his client to go there. */
+    /** Asks the participant's client to move. The server does not move the participant itself. */
     private void move(MeetingRequest request, BareJid main) {
         boolean back = main.toString().equals(request.element().attribute("roomJid"));
         BareJid target = back ? main : room(request, main, "roomJid");
@@ -174,7 +179,7 @@ public final class Breakout implements JitsiService {
                 }
             }
         }
-        request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is nobody of this address in the meeting"));
+        request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the meeting has no participant with this JID"));
     }
 
     @Override

@@ -11,7 +11,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** The breakout rooms themselves: those on the list, in which everybody is what he is in the meeting. */
+/**
+ * The rules of breakout rooms. Only rooms on a meeting's list can be created, and each user has the same affiliation as
+ * in the main room.
+ */
 record BreakoutRules(Breakout breakout) implements RoomRules {
 
     @Override
@@ -19,10 +22,10 @@ record BreakoutRules(Breakout breakout) implements RoomRules {
         BareJid main = breakout.main(room);
         return main != null && breakout.family(main).names().containsKey(room)
                 ? null
-                : StanzaError.of(Condition.NOT_ALLOWED, "no meeting has such a breakout room");
+                : StanzaError.of(Condition.NOT_ALLOWED, "this breakout room does not belong to any meeting");
     }
 
-    /** They are behind the lobby of the meeting. Clients that are refused like this go there. */
+    /** Applies the lobby of the main room to breakout rooms. A client that gets this error goes to the lobby. */
     @Override
     public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
         BareJid main = breakout.main(room);
@@ -32,7 +35,7 @@ record BreakoutRules(Breakout breakout) implements RoomRules {
                 && !setup.isHelper(who)
                 && breakout.meetings().rooms().isMembersOnly(main)
                 && !affiliation(room, who).atLeast(Affiliation.MEMBER);
-        return waits ? StanzaError.of(Condition.NOT_ALLOWED, "somebody has to let you into the meeting first") : null;
+        return waits ? StanzaError.of(Condition.NOT_ALLOWED, "a moderator must admit you to the meeting first") : null;
     }
 
     @Override

@@ -10,10 +10,10 @@ import org.trestle.xmpp.feature.jitsi.Json;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * A meeting and its breakout rooms, as its row has them.
+ * The stored list of a meeting's breakout rooms.
  *
- * @param names of the breakout rooms
- * @param counter how many there have ever been: clients number them
+ * @param names the display name of each breakout room
+ * @param counter the number of breakout rooms ever created, which clients use to number them
  */
 record Family(Map<BareJid, String> names, int counter) {
     private static final int ID = UUID.randomUUID().toString().length();
@@ -51,12 +51,15 @@ record Family(Map<BareJid, String> names, int counter) {
         return all;
     }
 
-    /** A new room: its name cannot be guessed, and ends with that of the meeting, so that each node knows where it belongs. */
+    /**
+     * Returns the JID of a new breakout room. It cannot be guessed, and ends with the name of the meeting so that every
+     * node can find the main room.
+     */
     static BareJid room(BareJid beside) {
         return BareJid.of(UUID.randomUUID() + "_" + beside);
     }
 
-    /** The other way round; null when this is no such room. */
+    /** The inverse of {@link #room}. Returns null if the JID is not that of a breakout room. */
     static @Nullable BareJid beside(BareJid room) {
         return room.local().length() > ID + 1 && room.local().charAt(ID) == '_'
                 ? BareJid.of(room.toString().substring(ID + 1))

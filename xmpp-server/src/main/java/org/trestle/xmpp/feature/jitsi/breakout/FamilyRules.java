@@ -12,11 +12,12 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * A name is of one person in a meeting and all its breakout rooms: clients keep theirs while they move. The meeting goes on while
- * somebody is in one of these, also without its focus for a moment.
+ * The rules that span a meeting and its breakout rooms. A nickname is unique across all of them, because clients keep
+ * it when they move. The main room is kept while any breakout room has participants, even if the focus has briefly
+ * left.
  */
 record FamilyRules(Breakout breakout) implements RoomRules {
-    /** What clients take from the beginning of the name that somebody without an account has. */
+    /** Clients derive their nickname from this prefix of an anonymous user name. */
     private static final Pattern BEGINNING = Pattern.compile("[0-9a-f]{8}");
 
     @Override
@@ -36,16 +37,16 @@ record FamilyRules(Breakout breakout) implements RoomRules {
             return null;
         }
         if (isOfSomebodyElse(nick, who.local())) {
-            return StanzaError.of(Condition.CONFLICT, "this name is of somebody else");
+            return StanzaError.of(Condition.CONFLICT, "this nickname belongs to another user");
         }
         boolean taken = breakout.family(main).with(main).stream()
                 .filter(each -> !each.equals(room))
                 .flatMap(each -> breakout.meetings().rooms().in(each).stream())
                 .anyMatch(each -> each.nick().equals(nick) && !each.jid().bare().equals(who.bare()));
-        return taken ? StanzaError.of(Condition.CONFLICT, "somebody in this meeting has this name already") : null;
+        return taken ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
     }
 
-    /** Also while that one moves to a breakout room, and is in none. */
+    /** This check also protects a user who is moving to a breakout room and is briefly in no room. */
     private static boolean isOfSomebodyElse(String nick, @Nullable String local) {
         return local != null
                 && AnonymousNames.isLike(local)

@@ -13,16 +13,18 @@ import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** Tells those who are connected to this node who is in which room, some moments after it has changed. */
+/** Sends the participant lists of all breakout rooms to the participants on this node, shortly after a change. */
 final class Updates implements RoomListener {
-    /** Changes within this time are one: when a class goes into groups, everybody moves at once. */
+    /** Changes within this time are combined, because all participants tend to move at once. */
     private static final Duration TOGETHER = Duration.ofMillis(300);
 
     private final Breakout breakout;
     private final Meetings meetings;
     private final Set<BareJid> due = ConcurrentHashMap.newKeySet();
 
-    /** Who was in each room when that was told last. Most presence is about something else, such as being muted. */
+    /**
+     * The participants of each room in the last update. Most presence changes, such as muting, do not affect the list.
+     */
     private final Map<BareJid, Map<String, @Nullable Object>> told = new ConcurrentHashMap<>();
 
     Updates(Breakout breakout, Meetings meetings) {

@@ -8,7 +8,7 @@ import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Ends the room; everybody in it reads why. */
+/** Destroys the meeting room on a moderator's request. All occupants receive the reason. */
 public final class EndConference implements JitsiService {
     private static final String TYPE = "end_conference";
 

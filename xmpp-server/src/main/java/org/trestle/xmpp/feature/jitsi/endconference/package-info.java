@@ -1,4 +1,4 @@
-/** A moderator ends a meeting for all, with a message to {@code endconference.D}. */
+/** Lets a moderator end a meeting for all participants with a message to {@code endconference.D}. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.endconference;
 

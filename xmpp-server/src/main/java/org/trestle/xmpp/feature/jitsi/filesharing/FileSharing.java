@@ -20,14 +20,17 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Keeps what is known of each file by its id, and who has changed the list last: his client needs no notice. */
+/**
+ * Stores the metadata of shared files by file ID. It also stores which participant made the last change, because that
+ * client needs no notification.
+ */
 public final class FileSharing implements JitsiService {
     private static final String TYPE = "file-sharing";
     private static final String FILES = "files";
     private static final String ID = "fileId";
     private static final String BY = "by";
 
-    /** Of what is said of one file. */
+    /** The maximum length of the metadata of one file. */
     private static final int MOST_CHARS = 4000;
 
     private @Nullable Meetings meetings;
@@ -74,7 +77,7 @@ public final class FileSharing implements JitsiService {
 
     private void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after) {
         if (!(after.get(BY) instanceof String by)) {
-            return; // the meeting is over
+            return; // The meeting has ended.
         }
         Predicate<Occupant> others = each -> !each.nick().equals(by);
         Map<String, @Nullable Object> gone = files(before);
@@ -116,7 +119,7 @@ public final class FileSharing implements JitsiService {
                     Condition.BAD_REQUEST, "expected JSON of at most " + MOST_CHARS + " characters with a " + ID));
             return;
         }
-        // What nests could be too deep to be read again as a part of the list.
+        // Nested values could exceed the depth limit when they are parsed as part of the list.
         file.values().removeIf(each -> each instanceof Map || each instanceof List);
         Occupant author = request.sender();
         file.put("authorParticipantId", author.nick());

@@ -1,4 +1,4 @@
-/** The list of the files of a meeting, at {@code filesharing.D}. The files themselves lie on a web server. */
+/** The list of a meeting's shared files, at {@code filesharing.D}. The files themselves are stored on a web server. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.filesharing;
 

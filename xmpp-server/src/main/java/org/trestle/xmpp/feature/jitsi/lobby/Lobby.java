@@ -16,7 +16,7 @@ import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** A meeting has a lobby while only members get into it; there is nothing else to keep. */
+/** The lobby service. A meeting has a lobby while its room is members-only, so the service stores no state. */
 public final class Lobby implements JitsiService {
     private final RoomMetadata metadata;
     private final Breakout breakout;
@@ -62,14 +62,14 @@ public final class Lobby implements JitsiService {
         return Objects.requireNonNull(meetings);
     }
 
-    /** The lobby of a meeting, whether there is one or not; null when this is no meeting. */
+    /** Returns the JID of a meeting's lobby, whether or not it exists. Returns null if the room is not a meeting. */
     @Nullable
     BareJid of(BareJid meeting) {
         Setup setup = meetings().setups().ofMeetings(meeting.domain());
         return setup == null ? null : setup.beside(meeting, label());
     }
 
-    /** The meeting that a lobby belongs to; null when this is no lobby. */
+    /** Returns the meeting that a lobby belongs to, or null if the room is not a lobby. */
     @Override
     public @Nullable BareJid meeting(BareJid lobby) {
         Setup setup = meetings().setup(lobby);
@@ -90,7 +90,7 @@ public final class Lobby implements JitsiService {
         }
     }
 
-    /** What all in the meeting read of somebody who has waited. */
+    /** Builds the notification that a waiting user has been admitted or rejected. */
     static Element decision(String event, BareJid lobby, Occupant who) {
         return Json.message(json -> {
             json.writeStringField("type", "lobby-notify");

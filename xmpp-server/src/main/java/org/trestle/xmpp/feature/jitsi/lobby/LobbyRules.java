@@ -8,7 +8,9 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** The rooms in which people wait: moderators are those of the meeting, and the others do not see each other. */
+/**
+ * The rules of lobby rooms. The meeting's moderators also moderate the lobby, and waiting users do not see each other.
+ */
 record LobbyRules(Lobby lobby) implements RoomRules {
 
     @Override

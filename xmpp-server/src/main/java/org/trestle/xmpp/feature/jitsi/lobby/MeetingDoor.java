@@ -15,7 +15,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What a meeting does with its lobby: it opens and closes it, sends people there, and tells whom it lets in. */
+/**
+ * The lobby's rules for the meeting room: they enable and disable the lobby, redirect joining users to it, and announce
+ * admissions.
+ */
 record MeetingDoor(Lobby lobby, RoomMetadata metadata, Breakout breakout) implements RoomRules {
 
     @Override
@@ -42,14 +45,17 @@ record MeetingDoor(Lobby lobby, RoomMetadata metadata, Breakout breakout) implem
         return waiting != null && isBehindDoor(room) ? Map.of("muc#roominfo_lobbyroom", waiting.toString()) : Map.of();
     }
 
-    /** Moderators let people in from breakout rooms, too. */
+    /** This also applies to breakout rooms, because moderators can admit users from there. */
     @Override
     public boolean isBehindDoor(BareJid room) {
         BareJid meeting = breakout.main(room);
         return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting);
     }
 
-    /** Moderators are to see who waits: somebody without a name is asked for it first. */
+    /**
+     * Redirects a non-member to the lobby. A user without a display name is asked for one first, so that moderators can
+     * see who is waiting.
+     */
     @Override
     public StanzaError refusal(BareJid room, Presence newcomer, StanzaError why) {
         BareJid waiting = lobby.of(room);
@@ -61,14 +67,14 @@ record MeetingDoor(Lobby lobby, RoomMetadata metadata, Breakout breakout) implem
                 ? new StanzaError(
                         StanzaError.Type.MODIFY,
                         Condition.NOT_ACCEPTABLE,
-                        "say your name first",
+                        "a display name is required",
                         Element.of("displayname-required", Jitsi.NAMESPACE)
                                 .attribute("lobby", "true")
                                 .build())
                 : new StanzaError(
                         why.type(),
                         why.condition(),
-                        "wait in the lobby until somebody lets you in",
+                        "wait in the lobby until a moderator admits you",
                         Element.of("lobbyroom", Jitsi.NAMESPACE)
                                 .text(waiting.toString())
                                 .build());

@@ -14,7 +14,10 @@ import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** What a newcomer reads before he sees himself in the meeting. His client asks nobody else for relays. */
+/**
+ * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
+ * because the client does not request them separately.
+ */
 record Greeting(RoomMetadata service, Meetings meetings, JsonData data) implements RoomRules {
 
     @Override
@@ -37,7 +40,7 @@ record Greeting(RoomMetadata service, Meetings meetings, JsonData data) implemen
         for (Service each : meetings.services().services()) {
             Login login = each.type().equals("stun") ? null : logins.of(each);
             if (login == null && !each.type().equals("stun")) {
-                continue; // without a password it is of no use
+                continue; // A TURN server is useless without credentials.
             }
             json.writeStartObject();
             json.writeStringField("type", each.type());

@@ -16,11 +16,11 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Keeps the object of each meeting, and tells all who are in it, the focus too, whenever it changes. */
+/** Stores the metadata object of each meeting, and sends every change to all occupants, including the focus. */
 public final class RoomMetadata implements JitsiService {
     static final String TYPE = "room_metadata";
 
-    /** What only the server says: the focus believes it. */
+    /** The keys that only the server may set, because the focus trusts them. */
     private static final Set<String> OURS = Set.of(
             "allownersEnabled",
             "asyncTranscription",
@@ -54,7 +54,7 @@ public final class RoomMetadata implements JitsiService {
     public void begin(Meetings all) {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
-            if (!after.isEmpty()) { // else the meeting is over
+            if (!after.isEmpty()) { // Empty means that the meeting has ended.
                 all.tell(this, room, who -> true, Json.message(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");
@@ -81,7 +81,7 @@ public final class RoomMetadata implements JitsiService {
         if (said == null || !(said.get("key") instanceof String key) || said.get("data") == null) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE + " with JSON: key and data"));
         } else if (OURS.contains(key)) {
-            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only the server sets " + key));
+            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only the server may set " + key));
         } else if (request.isOfModerator()) {
             request.awaits(data().by(request).change(request.room(), now -> now.put(key, said.get("data"))));
         }
@@ -91,7 +91,7 @@ public final class RoomMetadata implements JitsiService {
         return data().get(room);
     }
 
-    /** What another service changes together with something of its own. */
+    /** Adds an edit of the metadata to a change that another service makes. */
     public void change(Change.Builder change, BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
         data().change(change, room, edit);
     }

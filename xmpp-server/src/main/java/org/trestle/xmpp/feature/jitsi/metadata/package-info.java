@@ -1,4 +1,7 @@
-/** What everybody in a meeting knows of it: a JSON object at {@code metadata.D} that moderators and other services change. */
+/**
+ * Room metadata at {@code metadata.D}: a JSON object that all participants of a meeting receive, and that moderators
+ * and other services change.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.metadata;
 

@@ -16,7 +16,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Clients show buttons for what their own presence permits. What a token permits is in there already, so that each node knows it. */
+/**
+ * Enforces the permissions of participants. Clients show buttons for the permissions in their self-presence. The
+ * permissions of a token are stored in the presence, so that every node knows them.
+ */
 public final class Permissions implements JitsiService, RoomRules {
     public static final String FILES = "file-upload";
 
@@ -70,7 +73,7 @@ public final class Permissions implements JitsiService, RoomRules {
         return Payload.of(who.presence()).child(ELEMENT, Jitsi.NAMESPACE);
     }
 
-    /** Why he may not do this; null when he may. */
+    /** Returns the error if the occupant lacks the permission, and otherwise null. */
     public static @Nullable StanzaError objection(Occupant who, String permission) {
         Element named = ofToken(who);
         if (named == null) {
@@ -96,18 +99,18 @@ public final class Permissions implements JitsiService, RoomRules {
         return why != null || recorder == null ? why : recording(who, recorder);
     }
 
-    /** The gateway enters the room that the request names, and passes its lobby and password. */
+    /** Checks the room that the request names, because the gateway joins it and bypasses its lobby and password. */
     private static @Nullable StanzaError dialling(BareJid room, Occupant who, Element dial) {
         for (Element header : dial.children()) {
             if ("JvbRoomName".equalsIgnoreCase(header.attribute("name"))
                     && !room.equals(Jid.parse(String.valueOf(header.attribute("value"))))) {
-                return StanzaError.of(Condition.FORBIDDEN, "you can call somebody only into your own meeting");
+                return StanzaError.of(Condition.FORBIDDEN, "you may dial out only from your own meeting");
             }
         }
         return objection(who, "jitsi_meet_transcribe".equals(dial.attribute("to")) ? SUBTITLES : CALLS);
     }
 
-    /** A request to stop need not say what: either permission will do. */
+    /** A stop request need not state the recording mode, so either permission suffices. */
     private static @Nullable StanzaError recording(Occupant who, Element request) {
         if ("stop".equals(request.attribute("action")) && objection(who, RECORDING) == null) {
             return null;

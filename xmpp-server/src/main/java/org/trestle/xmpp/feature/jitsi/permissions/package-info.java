@@ -1,4 +1,7 @@
-/** Who may record, dial and share files: he whose token says so, and moderators where no token says anything. */
+/**
+ * Permissions to record, dial out and share files. They come from the participant's token; if it lists none, moderators
+ * have all of them.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.permissions;
 

@@ -7,10 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
 
-/** One poll as it is kept, and as newcomers read it: a JSON object. */
+/** One poll, as the JSON object that is stored and sent to joining participants. */
 record Poll(Map<String, @Nullable Object> json) {
 
-    /** {@code asked}: what a client sent, of which only what is known goes on; null when it is no poll. */
+    /**
+     * Creates a poll from the known fields of {@code asked}, which a client sent. Returns null if it is not a valid
+     * poll.
+     */
     static @Nullable Poll of(Map<String, @Nullable Object> asked, String id, Voter by) {
         if (!(asked.get("question") instanceof String question) || !(asked.get("answers") instanceof List<?> answers)) {
             return null;
@@ -30,14 +33,14 @@ record Poll(Map<String, @Nullable Object> json) {
         return choices.isEmpty() ? null : new Poll(poll);
     }
 
-    /** Somebody who asks or answers. */
+    /** A participant who creates or answers a poll. */
     record Voter(String id, String name) {}
 
     private List<?> choices() {
         return json.get("answers") instanceof List<?> all ? all : List.of();
     }
 
-    /** Whether this can be an answer to it: yes or no to each choice. */
+    /** Returns whether this is a valid vote, with true or false for each choice. */
     boolean takes(List<?> answers) {
         long chosen = answers.stream().filter(Boolean.TRUE::equals).count();
         return answers.size() == choices().size()
@@ -45,7 +48,7 @@ record Poll(Map<String, @Nullable Object> json) {
                 && (chosen <= 1 || !Boolean.TRUE.equals(json.get("singleAnswer")));
     }
 
-    /** The same with the answers of this one, in place of those that he gave before. */
+    /** Returns the poll with the voter's answers, which replace any earlier ones. */
     Poll answered(List<?> answers, Voter by) {
         List<Object> now = new ArrayList<>();
         for (int i = 0; i < answers.size(); i++) {

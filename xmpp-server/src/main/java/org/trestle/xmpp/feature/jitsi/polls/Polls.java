@@ -17,12 +17,15 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Keeps the polls of each meeting, in order, and beside them what was said last: all nodes pass that on. */
+/**
+ * Stores the polls of each meeting in order, together with the latest command, which every node forwards to its
+ * participants.
+ */
 public final class Polls implements JitsiService {
     private static final String TYPE = "polls";
     private static final String LAST = "last";
 
-    /** Of one message, which all get. */
+    /** The maximum length of one message, which all participants receive. */
     private static final int MOST_CHARS = 4000;
 
     private @Nullable Meetings meetings;
@@ -105,9 +108,9 @@ public final class Polls implements JitsiService {
     private void ask(MeetingRequest request, Map<String, @Nullable Object> said, String id) {
         Poll poll = Poll.of(said, id, voter(request));
         if (poll == null) {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a poll has a question and answers with names"));
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "a poll must have a question and named answers"));
         } else if (poll(data().get(request.room()), id) != null) {
-            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "there is a poll with this id"));
+            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "a poll with this ID already exists"));
         } else {
             request.awaits(data().by(request).change(request.room(), now -> put(now, poll, "new-poll", poll.json())));
         }
@@ -118,7 +121,8 @@ public final class Polls implements JitsiService {
         if (poll == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is no such poll"));
         } else if (!(said.get("answers") instanceof List<?> answers) || !poll.takes(answers)) {
-            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "say true or false to each answer of this poll"));
+            request.refuse(StanzaError.of(
+                    Condition.BAD_REQUEST, "a vote must contain true or false for each answer of the poll"));
         } else {
             Voter voter = voter(request);
             request.awaits(data().by(request).change(request.room(), now -> {

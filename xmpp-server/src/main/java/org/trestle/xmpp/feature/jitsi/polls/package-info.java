@@ -1,4 +1,7 @@
-/** Polls of a meeting, at {@code polls.D}: everybody asks and answers, and newcomers read what was asked before. */
+/**
+ * Polls at {@code polls.D}. Any participant can create and answer them, and joining participants receive the earlier
+ * polls.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.polls;
 

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
 
 /**
- * How long somebody has spoken.
+ * The speaking time of one participant.
  *
- * @param total in ms, without what he is saying now
- * @param since when he has been speaking, in ms; 0 when he does not
+ * @param total the milliseconds spoken, excluding the current turn
+ * @param since the start of the current turn in milliseconds since the epoch; 0 if the participant is silent
  */
 record Speaker(String name, long total, long since) {
 

@@ -17,7 +17,10 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
-/** Who is the speaker now says so himself; those who are there add up by themselves, newcomers are told the sums. */
+/**
+ * Accumulates speaking times. The dominant speaker's own client reports each turn. Participants who are present compute
+ * the totals themselves, so only joining participants receive them.
+ */
 public final class SpeakerStats implements JitsiService {
     private static final String TYPE = "speakerstats";
 
@@ -46,7 +49,9 @@ public final class SpeakerStats implements JitsiService {
                 }
             }
 
-            /** On each node, for his own may have died: the second one has nothing left to change. */
+            /**
+             * Runs on every node, because the speaker's node may have failed. Only the first attempt changes the row.
+             */
             @Override
             public void went(BareJid room, Occupant who, boolean isHere) {
                 if (Speaker.of(data().get(room), who.nick()).speaks()) {
@@ -69,7 +74,7 @@ public final class SpeakerStats implements JitsiService {
     @Override
     public void take(MeetingRequest request) {
         if (request.element().name().equals("faceLandmarks")) {
-            return; // how somebody looks is nobody's business here, and clients do without
+            return; // Facial expressions are not stored; clients work without them.
         }
         if (!request.element().name().equals(TYPE)) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
@@ -87,7 +92,7 @@ public final class SpeakerStats implements JitsiService {
         }));
     }
 
-    /** Nobody speaks any more. */
+    /** Ends the current turn of every speaker. */
     private static void silence(Map<String, @Nullable Object> kept, long now) {
         List.copyOf(kept.keySet()).forEach(nick -> silence(kept, nick, now));
     }

@@ -1,4 +1,4 @@
-/** How long each one in a meeting has spoken, at {@code speakerstats.D}. */
+/** Speaker statistics at {@code speakerstats.D}: how long each participant of a meeting has spoken. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.speakerstats;
 

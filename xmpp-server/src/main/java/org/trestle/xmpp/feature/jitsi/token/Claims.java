@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What a token says that was found to be right at the login. */
+/** The claims of a token that was verified at login. */
 record Claims(String room, String tenant, Map<?, ?> context) {
     static final String ROOM = "room";
     static final String PERMISSIONS = "permissions";
@@ -24,7 +24,7 @@ record Claims(String room, String tenant, Map<?, ?> context) {
             .setSkipSignatureVerification()
             .build();
 
-    /** Null when there is none. */
+    /** Returns null if the token is empty or malformed. */
     static @Nullable Claims of(String token) {
         if (token.isEmpty()) {
             return null;
@@ -45,7 +45,10 @@ record Claims(String room, String tenant, Map<?, ?> context) {
         return room.equals(ANY) || room.equals(name);
     }
 
-    /** {@code name}: of the tenant, or of the domain for meetings that are nobody's. */
+    /**
+     * Returns whether the token is valid for {@code name}, which is the tenant, or the domain for meetings without a
+     * tenant.
+     */
     boolean isOf(String name) {
         return tenant.equals(ANY) || tenant.equals(name);
     }
@@ -54,12 +57,12 @@ record Claims(String room, String tenant, Map<?, ?> context) {
         return context.get("user") instanceof Map<?, ?> user ? user : Map.of();
     }
 
-    /** Whether he runs the meeting: programs that make tokens say so in two ways. */
+    /** Returns whether the user is a moderator. Token issuers express this in two ways. */
     boolean isModerator() {
         return "true".equals(String.valueOf(user().get("moderator"))) || "owner".equals(user().get("affiliation"));
     }
 
-    /** Who he is, as others see it in his presence; null when the token does not say so. */
+    /** Returns the identity element for the user's presence, or null if the token contains no user. */
     @Nullable
     Element identity() {
         if (user().isEmpty()) {
@@ -78,7 +81,7 @@ record Claims(String room, String tenant, Map<?, ?> context) {
                 : identity.child("group", group.toString()).build();
     }
 
-    /** What he may do, for his presence; null when the token leaves that to his role. */
+    /** Returns the permissions element for the user's presence, or null if the role determines the permissions. */
     @Nullable
     Element permissions() {
         if (!(context.get("features") instanceof Map<?, ?> features)) {

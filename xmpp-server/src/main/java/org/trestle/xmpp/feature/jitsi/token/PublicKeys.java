@@ -27,8 +27,9 @@ import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of those who sign tokens: one that an operator has given, or those of a key server, where each is a file named after the
- * SHA-256 of its id. Strangers say which ids are looked for, so few are at once, and what was not found is not looked for again soon.
+ * Provides the public keys that verify tokens: either a key that the operator has configured, or keys from a key
+ * server, where each file is named after the SHA-256 of the key ID. Unauthenticated clients choose the IDs, so
+ * concurrent lookups are limited and failed lookups are cached.
  */
 public final class PublicKeys {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -40,7 +41,9 @@ public final class PublicKeys {
 
     private record Known(@Nullable PublicKey key, long until) {}
 
-    /** Made when the first key is asked for: few nodes have a key server, and it costs a thread and the roots of trust. */
+    /**
+     * Created on the first lookup, because few nodes use a key server and the client costs a thread and a trust store.
+     */
     private static final class Http {
         static final HttpClient CLIENT =
                 HttpClient.newBuilder().connectTimeout(PATIENCE).build();
@@ -62,7 +65,7 @@ public final class PublicKeys {
         this.nanos = nanos;
     }
 
-    /** A public key or a certificate; null when this is neither. */
+    /** Parses a public key or a certificate. Returns null if the text is neither. */
     public static @Nullable PublicKey read(String pem) {
         try (PEMParser parser = new PEMParser(new StringReader(pem))) {
             Object found = parser.readObject();
@@ -75,7 +78,7 @@ public final class PublicKeys {
         }
     }
 
-    /** Where a key server has the key of this id. */
+    /** Returns the URL of the key with this ID on a key server. */
     static URI address(String server, String id) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(id.getBytes(StandardCharsets.UTF_8));
@@ -86,7 +89,7 @@ public final class PublicKeys {
         }
     }
 
-    /** Completes with null when it is not to be had; never fails. */
+    /** Completes with null if the key is unavailable. The stage never fails. */
     CompletionStage<@Nullable PublicKey> of(String server, String id) {
         URI address = address(server, id);
         lock.lock();

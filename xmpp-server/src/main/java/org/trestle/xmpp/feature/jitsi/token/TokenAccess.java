@@ -32,7 +32,9 @@ public record TokenAccess(FeatureSite site) {
                         || !site.accounts().isAnonymous(user.bare().toString()));
     }
 
-    /** The same for a JID. Call bridges are admitted, because the operator has authorized them for every domain. */
+    /**
+     * The same check for a JID. Call bridges are admitted, because the operator has authorized them for every domain.
+     */
     boolean admits(String installation, Jid user) {
         ClientSession session = session(user);
         return session != null

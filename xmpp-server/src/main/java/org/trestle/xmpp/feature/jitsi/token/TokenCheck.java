@@ -18,9 +18,9 @@ import org.jose4j.jwt.consumer.JwtConsumerBuilder;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a token is what a domain takes. The answers are shown to people. */
+/** Verifies a token against the settings of a domain. The error texts are shown to users. */
 final class TokenCheck {
-    /** Clocks of those who make tokens may differ so much. */
+    /** The tolerated clock difference between the token issuer and this server. */
     private static final int SKEW_SECONDS = 30;
 
     private final PublicKeys keys;
@@ -31,7 +31,7 @@ final class TokenCheck {
         this.clock = clock;
     }
 
-    /** Completes with what is wrong, or with null; never fails. */
+    /** Completes with the reason for rejecting the token, or with null if it is valid. The stage never fails. */
     CompletionStage<@Nullable String> objection(TokenTerms terms, String token) {
         return switch (terms.proof()) {
             case SECRET ->
@@ -45,7 +45,7 @@ final class TokenCheck {
             case KEY_SERVER -> {
                 String id = keyId(token);
                 yield id == null
-                        ? now("the token does not say which key it is signed with")
+                        ? now("the token does not name its signing key")
                         : keys.of(terms.key(), id)
                                 .thenApply(key -> objection(terms, token, key, AlgorithmIdentifiers.RSA_USING_SHA256));
             }
@@ -68,12 +68,12 @@ final class TokenCheck {
 
     private @Nullable String objection(TokenTerms terms, String token, @Nullable Key key, String algorithm) {
         if (key == null) {
-            return "the key with which the token is signed cannot be had";
+            return "the token's signing key is unavailable";
         }
         try {
             JwtClaims claims = new JwtConsumerBuilder()
                     .setVerificationKey(key)
-                    .setRelaxVerificationKeyValidation() // secrets are as short as operators have made them
+                    .setRelaxVerificationKeyValidation() // Operators may use short secrets.
                     .setJwsAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, algorithm))
                     .setExpectedIssuer(terms.issuer())
                     .setSkipDefaultAudienceValidation()
@@ -81,7 +81,7 @@ final class TokenCheck {
                     .setEvaluationTime(NumericDate.fromMilliseconds(clock.millis()))
                     .build()
                     .processToClaims(token);
-            return claims.hasClaim(Claims.ROOM) ? null : "the token does not say for which meeting it is";
+            return claims.hasClaim(Claims.ROOM) ? null : "the token has no room claim";
         } catch (InvalidJwtException wrong) {
             return words(wrong);
         }
@@ -95,10 +95,10 @@ final class TokenCheck {
             return "the token is not valid yet";
         }
         if (wrong.hasErrorCode(ErrorCodes.ISSUER_INVALID) || wrong.hasErrorCode(ErrorCodes.ISSUER_MISSING)) {
-            return "the token was made by somebody else";
+            return "the token has the wrong issuer";
         }
         return wrong.hasErrorCode(ErrorCodes.SIGNATURE_INVALID)
                 ? "the token is signed with another key"
-                : "this is no token that is taken here";
+                : "the token is invalid";
     }
 }

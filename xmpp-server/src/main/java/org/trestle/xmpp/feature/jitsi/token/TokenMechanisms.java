@@ -15,7 +15,10 @@ import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.api.Tables;
 
-/** Where a domain takes tokens, ANONYMOUS is for those who have one in their URL. Everything else is as it was. */
+/**
+ * On a domain that requires tokens, ties SASL ANONYMOUS to a valid token in the connection URL. Other mechanisms are
+ * unchanged.
+ */
 public final class TokenMechanisms implements SaslMechanisms {
     private static final String ANONYMOUS = "ANONYMOUS";
 
@@ -48,7 +51,7 @@ public final class TokenMechanisms implements SaslMechanisms {
         return exchange == null || terms == null || (token.isEmpty() && terms.guests())
                 ? exchange
                 : response -> token.isEmpty()
-                        ? refused("a token is needed here")
+                        ? refused("a token is required")
                         : check.objection(terms, token)
                                 .thenCompose(wrong -> wrong == null ? admitted(exchange, response) : refused(wrong));
     }

@@ -55,7 +55,7 @@ public record TokenRules(
         Meeting meeting = meetings.apply(room);
         TokenTerms terms = access.terms(installation);
         if (meeting != null && terms != null && terms.tenants() && !claims.isOf(meeting.subject())) {
-            return StanzaError.of(Condition.NOT_ALLOWED, "your token is for the meetings of somebody else");
+            return StanzaError.of(Condition.NOT_ALLOWED, "your token is for the meetings of another tenant");
         }
         return meeting != null && claims.isFor(meeting.room().local())
                 ? null

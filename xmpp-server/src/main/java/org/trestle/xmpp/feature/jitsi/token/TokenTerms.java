@@ -7,28 +7,28 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Which tokens a domain takes.
+ * The token settings of a domain.
  *
- * @param issuer who has to have made them: the claim {@code iss}
- * @param proof what {@code key} is
- * @param guests whether people come in without one, too
- * @param tenants whether a token is for the meetings of one tenant only: the claim {@code sub}
+ * @param issuer the required value of the {@code iss} claim
+ * @param proof how to interpret {@code key}
+ * @param guests whether users without a token are also admitted
+ * @param tenants whether the {@code sub} claim restricts a token to the meetings of one tenant
  */
 public record TokenTerms(String issuer, Proof proof, String key, boolean guests, boolean tenants) {
     private static final String TABLE = "jitsi-tokens";
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** How a token is known to be right. */
+    /** How the signature of a token is verified. */
     public enum Proof {
-        /** Whoever makes tokens and this server know the same secret (HS256). */
+        /** A secret that the issuer shares with this server (HS256). */
         SECRET,
-        /** The public key, as PEM (RS256). */
+        /** A public key in PEM format (RS256). */
         KEY,
-        /** The address below which a public key for each key id is found (RS256). */
+        /** The base URL of a server that has a public key for each key ID (RS256). */
         KEY_SERVER
     }
 
-    /** Null when the domain takes none. */
+    /** Returns null if the domain does not use tokens. */
     public static @Nullable TokenTerms of(Tables tables, String domain) {
         Row row = tables.get(TABLE, domain);
         return row == null
@@ -40,10 +40,10 @@ public record TokenTerms(String issuer, Proof proof, String key, boolean guests,
                                 Proof.valueOf(in.readUTF()),
                                 in.readUTF(),
                                 in.readBoolean(),
-                                in.available() > 0 && in.readBoolean())); // earlier releases end before it
+                                in.available() > 0 && in.readBoolean())); // Rows of earlier releases lack this field.
     }
 
-    /** Adds to a change that a domain has these; null: none. */
+    /** Adds the write of a domain's settings to a change. A null value disables tokens. */
     public static Change.Builder put(Change.Builder change, String domain, @Nullable TokenTerms terms) {
         return terms == null ? change.delete(TABLE, domain) : change.put(TABLE, domain, terms.encode());
     }
@@ -58,7 +58,7 @@ public record TokenTerms(String issuer, Proof proof, String key, boolean guests,
         });
     }
 
-    /** Without the secret. */
+    /** Omits the secret. */
     @Override
     public String toString() {
         return "tokens of " + issuer + " by " + proof;

@@ -1,6 +1,7 @@
 /**
- * Logins with a token (JWT) that the page of a conference has: it says who somebody is, which meetings are for him, and whether he
- * runs them. Imports `muc` and what is below it, so that other parts of Jitsi Meet can use it.
+ * Logins with a token (JWT) from the meeting's web page. The token states the user's identity, the meetings that the
+ * user may join, and whether the user is a moderator. May import {@code feature.muc} and the packages that it imports,
+ * so that the other Jitsi packages can use it.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.token;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.jitsi.token.TokenTerms.Proof;
 
-/** Which tokens are right, and what people read when theirs is not. */
+/** Tests which tokens are valid, and the error texts for invalid ones. */
 final class TokenCheckTest {
     private static final String SECRET = "short one";
     private static final String RS256 = AlgorithmIdentifiers.RSA_USING_SHA256;
@@ -52,18 +52,16 @@ final class TokenCheckTest {
                 objection(Proof.SECRET, SECRET, Tokens.of(Tokens.claims("standup", -300), SECRET)));
         JwtClaims other = Tokens.claims("standup", 300);
         other.setIssuer("somebody");
-        assertEquals("the token was made by somebody else", objection(Proof.SECRET, SECRET, Tokens.of(other, SECRET)));
+        assertEquals("the token has the wrong issuer", objection(Proof.SECRET, SECRET, Tokens.of(other, SECRET)));
         JwtClaims nowhere = Tokens.claims("standup", 300);
         nowhere.unsetClaim("room");
-        assertEquals(
-                "the token does not say for which meeting it is",
-                objection(Proof.SECRET, SECRET, Tokens.of(nowhere, SECRET)));
+        assertEquals("the token has no room claim", objection(Proof.SECRET, SECRET, Tokens.of(nowhere, SECRET)));
         for (String wrong : new String[] {"x", "a.b.c", Tokens.of(right, null, AlgorithmIdentifiers.NONE, null)}) {
-            assertEquals("this is no token that is taken here", objection(Proof.SECRET, SECRET, wrong), wrong);
+            assertEquals("the token is invalid", objection(Proof.SECRET, SECRET, wrong), wrong);
         }
     }
 
-    /** Whoever knows the public key, which is everybody, could else sign with it as if it were a secret. */
+    /** Otherwise anybody could sign a token by using the public key as an HMAC secret. */
     @Test
     void aPublicKeyProvesOnlyWhatIsSignedWithThePrivateOne() throws Exception {
         KeyPair keys = keys();
@@ -72,8 +70,7 @@ final class TokenCheckTest {
         assertEquals(
                 "the token is signed with another key",
                 objection(Proof.KEY, pem(keys), Tokens.of(claims, keys().getPrivate(), RS256, null)));
-        assertEquals(
-                "this is no token that is taken here", objection(Proof.KEY, pem(keys), Tokens.of(claims, pem(keys))));
+        assertEquals("the token is invalid", objection(Proof.KEY, pem(keys), Tokens.of(claims, pem(keys))));
     }
 
     @Test
@@ -102,12 +99,12 @@ final class TokenCheckTest {
                 assertNull(
                         objection(Proof.KEY_SERVER, address, Tokens.of(claims, keys.getPrivate(), RS256, "first key")));
                 assertEquals(
-                        "the key with which the token is signed cannot be had",
+                        "the token's signing key is unavailable",
                         objection(Proof.KEY_SERVER, address, Tokens.of(claims, keys.getPrivate(), RS256, "other")));
             }
-            assertEquals(2, asked.get(), "what was not there is not looked for again soon");
+            assertEquals(2, asked.get(), "a failed lookup is cached");
             assertEquals(
-                    "the token does not say which key it is signed with",
+                    "the token does not name its signing key",
                     objection(Proof.KEY_SERVER, address, Tokens.of(claims, keys.getPrivate(), RS256, null)));
         } finally {
             server.stop(0);

@@ -10,7 +10,7 @@ import org.jose4j.jwt.JwtClaims;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
-/** Makes tokens as the programs of operators do. */
+/** Creates tokens as an operator's application would. */
 public final class Tokens {
     private Tokens() {}
 
@@ -18,7 +18,7 @@ public final class Tokens {
         return new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), "HmacSHA256");
     }
 
-    /** Of the desk, for a room, valid for so many seconds from now. */
+    /** Returns claims from the issuer "desk" for a room, valid for the given number of seconds. */
     public static JwtClaims claims(String room, int seconds) {
         JwtClaims claims = new JwtClaims();
         claims.setIssuer("desk");
@@ -48,7 +48,7 @@ public final class Tokens {
         }
     }
 
-    /** With a secret. */
+    /** Signs with a shared secret. */
     public static String of(JwtClaims claims, String secret) {
         return of(claims, secret(secret), AlgorithmIdentifiers.HMAC_SHA256, null);
     }

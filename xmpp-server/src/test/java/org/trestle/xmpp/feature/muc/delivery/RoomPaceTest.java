@@ -16,7 +16,7 @@ class RoomPaceTest {
     private static final int PERIOD = 60_000;
 
     private final EventLoop loop = new DefaultEventLoop();
-    /** Stands still: who has had a turn does not get another one by itself. */
+    /** The clock is frozen, so after one batch the next is never due by itself. */
     private final AtomicLong time = new AtomicLong();
 
     private final RoomPace pace = new RoomPace(time::get, Runnable::run);
@@ -103,7 +103,7 @@ class RoomPaceTest {
             });
         }
         loop.submit(
-                        () -> { // both before anything is done
+                        () -> { // Queue both before either runs.
                             pace.now(loop, () -> done.add("d"));
                             loop.execute(() -> done.add("somebody else"));
                         })

@@ -13,7 +13,7 @@ import org.trestle.xmpp.feature.muc.model.RoomConfig;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** Puts people into rooms without a server. */
+/** Writes rooms and occupants directly into the tables, without a server. */
 public final class Seats {
     private Seats() {}
 
