@@ -176,6 +176,8 @@ final class Peer {
                         .text(Integer.toString(priority))
                         .build()));
         expectPresence(Presence.Type.AVAILABLE, jid);
+        // The task that echoes the presence then reads the roster. Wait for it, so that it sees no later change.
+        on(() -> true);
         return this;
     }
 

@@ -125,9 +125,10 @@ final class SessionMemoryTest extends SmallMemoryCluster {
             flood(bob, hostile.get(i).jid, 10, 200_000);
         }
         assertTrue(used(0, Resource.SESSION_OUTPUT) <= MEMORY.output() * 8 / 10);
-        flood(bob, bridge.jid, 5, 200_000);
+        // This fits between the 80 % above and the 90 % that an account may fill, however much has been shed so far.
+        flood(bob, bridge.jid, 4, 200_000);
         pass(3);
-        assertEquals(15, bridge.drained());
+        assertEquals(14, bridge.drained());
         assertFalse(bridge.isEnded());
         assertTrue(hostile.stream().anyMatch(Peer::isEnded));
     }
