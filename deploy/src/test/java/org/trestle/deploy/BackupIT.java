@@ -105,7 +105,7 @@ final class BackupIT {
             node.kill();
             TestCluster.delete(node.directory());
         }
-        assertTrue(backup(cluster.node(1), "check", file).contains("whole"), "no node runs");
+        assertTrue(backup(cluster.node(1), "check", file).contains("intact"), "no node runs");
         for (NodeProcess node : cluster.nodes()) {
             node.start();
         }

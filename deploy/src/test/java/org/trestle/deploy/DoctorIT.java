@@ -119,7 +119,7 @@ final class DoctorIT {
         first(node, "the node node2 ");
         answersInTime(node);
         cluster.node(3).kill();
-        first(node, "this node hears no majority of its cluster and serves nobody: 1 of 3 nodes are up");
+        first(node, "this node has no quorum and refuses connections: 1 of 3 nodes are up");
         assertEquals(1, ask(node, "xmpp", "doctor").exit());
         answersInTime(node);
     }

@@ -152,7 +152,7 @@ final class CommandRouteTest {
         assertRefused(405, "takes POST", get("xmpp/enable"));
         assertRefused(405, "takes GET", post("xmpp/status", "{}"));
         assertRefused(400, "true or false", post("xmpp/reset", "{\"force\":\"maybe\"}"));
-        assertRefused(400, "no JSON", post("xmpp/reset", "{\"force\":"));
+        assertRefused(400, "not valid JSON", post("xmpp/reset", "{\"force\":"));
         node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
         assertEquals(200, get("xmpp/cluster/status").statusCode());
         assertEquals(503, get("xmpp/cluster/status?check").statusCode());

@@ -227,7 +227,7 @@ final class DoctorTest {
     @Test
     void aNodeIsLost() throws Exception {
         node.status = Statuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
-        names("the node xmpp3 (10.61.7.3:5290) is not heard");
+        names("the node xmpp3 (10.61.7.3:5290) is unreachable");
     }
 
     @Test
@@ -254,7 +254,7 @@ final class DoctorTest {
     @Test
     void theMajorityIsLost() throws Exception {
         node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
-        names("hears no majority of its cluster and serves nobody: 1 of 3 nodes are up", LOGINS, BRIDGES);
+        names("has no quorum and refuses connections: 1 of 3 nodes are up", LOGINS, BRIDGES);
     }
 
     @Test

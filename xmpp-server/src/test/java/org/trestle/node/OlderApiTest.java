@@ -226,7 +226,7 @@ final class OlderApiTest {
         }
         assertTrue(cures.get(0).startsWith("xmppClusterQuorumLost: start the nodes that are down"), cures.toString());
         assertTrue(cures.contains(
-                "xmppClusterPeerMissing: start it; when it is gone for good, \"xmpp cluster remove xmpp3\""));
+                "xmppClusterPeerMissing: start it; if it is permanently lost, run \"xmpp cluster remove xmpp3\""));
     }
 
     @Test

@@ -95,7 +95,7 @@ final class SftpAreaTest {
         assertTrue(imported.out().startsWith("SUCCESS: 1 added"), imported.toString());
         SshConsole.Answer missing = console.type("ops", "xmpp certs server.key server.crt");
         assertEquals(
-                "FAILURE: nobody has uploaded a file server.key with sftp, nor is it on the node (\"pki list\")\n",
+                "FAILURE: no file server.key was uploaded with sftp, nor is it on the node (\"pki list\")\n",
                 missing.out());
     }
 

@@ -79,7 +79,7 @@ final class SshPromptTest {
         ops.press("slow\r");
         begun.await();
         ops.press("\u0003");
-        ops.until("may still happen");
+        ops.until("may still complete");
         assertTrue(ops.type("xmpp status").startsWith("STATUS"));
         ops.press("exit\r");
         SshConsole.until("the shell has ended", ops::isClosed);
@@ -89,7 +89,7 @@ final class SshPromptTest {
     void programsHaveNoPrompt() throws Exception {
         console.people.operator("script", Role.API);
         try (ClientSession session = console.logIn("script", "secret")) {
-            assertTrue(new SshTyping(session).until("xmpp status").contains("is for programs"));
+            assertTrue(new SshTyping(session).until("xmpp status").contains("is an API account"));
         }
     }
 }

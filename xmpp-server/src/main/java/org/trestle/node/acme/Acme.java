@@ -30,13 +30,14 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Has a certificate ordered when the cluster needs one. It is one for all nodes, so that each can answer for each name, and so
- * that an authority's limits are not used up; whichever node first writes down that it orders does so, and the others wait.
+ * Orders and renews the cluster's certificate. All nodes share one certificate, so that any node can serve any name and
+ * the CA's rate limits are not exhausted. The first node to record its order in the replicated state performs it, and
+ * the others wait.
  */
 public final class Acme implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Acme.class);
 
-    /** Between two looks: a domain that is new gets its certificate as soon. */
+    /** The interval between checks, which bounds how long a new domain waits for its order. */
     private static final Duration LOOK = Duration.ofSeconds(20);
 
     private static final Duration FIRST_PAUSE = Duration.ofMinutes(5);
@@ -53,15 +54,15 @@ public final class Acme implements AutoCloseable {
     });
     private @Nullable Subscription issued;
 
-    /** Whatever fails here, an authority is not asked again at once. */
+    /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant rest = Instant.EPOCH;
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param shared whether this node has a port for TLS-ALPN-01
-     * @param wanted whether this node would show the certificate, for it has no other one
-     * @param renewed there is another certificate; called on the thread that applies the log
+     * @param shared whether this node has a shared port for TLS-ALPN-01
+     * @param wanted whether this node would use the certificate, because it has no other
+     * @param renewed called on the state machine thread when a new certificate is stored
      */
     public record Parts(
             AcmeConfig config,
@@ -88,7 +89,7 @@ public final class Acme implements AutoCloseable {
                 parts.clock()));
     }
 
-    /** Begins to look after the certificate, when the configuration wants that. */
+    /** Starts the periodic checks if ACME is enabled. */
     public void begin() {
         if (parts.config().enabled()) {
             issued = parts.rows().watch(parts.renewed());
@@ -96,7 +97,7 @@ public final class Acme implements AutoCloseable {
         }
     }
 
-    /** Does not wait for the next attempt: the operator has mended something. From any thread. */
+    /** Retries immediately, ignoring the backoff, after an operator has fixed a problem. Thread-safe. */
     public void now() {
         if (parts.config().enabled()) {
             thread.execute(() -> look(true));
@@ -117,7 +118,7 @@ public final class Acme implements AutoCloseable {
             }
         } catch (ConsoleException | PkiException unusable) {
             rest = parts.clock().get().plus(FIRST_PAUSE);
-            log.warn("no certificate can be ordered now: {}", unusable.getMessage());
+            log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
             monitor.failed(unusable);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
@@ -129,7 +130,10 @@ public final class Acme implements AutoCloseable {
         }
     }
 
-    /** The domains without a certificate of their own, the primary one first, then the names of the nodes. */
+    /**
+     * Returns the configured names, or by default the primary domain, the other domains without their own certificate,
+     * and the nodes' host names.
+     */
     private List<String> names() {
         if (!parts.config().names().isEmpty()) {
             return parts.config().names();
@@ -150,7 +154,7 @@ public final class Acme implements AutoCloseable {
         return List.copyOf(names);
     }
 
-    /** At two thirds of its time, or when a name is missing. */
+    /** Returns whether the certificate is missing, lacks a name, or has passed two thirds of its validity period. */
     private boolean isDue(List<String> names) throws PkiException {
         Instant now = parts.clock().get();
         ServerIdentity present = parts.rows().identity(now);
@@ -184,13 +188,13 @@ public final class Acme implements AutoCloseable {
             return;
         }
         if (!isDue(names)) {
-            Await.done(parts.rows().over(), Await.CHANGE); // another node had it issued a moment ago
+            Await.done(parts.rows().over(), Await.CHANGE); // Another node has just obtained it.
             return;
         }
         log.info("ordering a certificate for {} from {}", names, parts.config().directory());
         try {
             order.run(names);
-            log.info("there is a new certificate for {}", names);
+            log.info("obtained a new certificate for {}", names);
         } catch (AcmeFailure failed) {
             failed(before.failures(), failed);
         }
@@ -205,7 +209,7 @@ public final class Acme implements AutoCloseable {
             next = allowed;
         }
         String problem = String.valueOf(failed.getMessage());
-        log.warn("no certificate was issued: {}; {}. It is tried again at {}", problem, failed.cure(), next);
+        log.warn("no certificate was issued: {}; {}. The next attempt is at {}", problem, failed.cure(), next);
         Progress written = parts.rows().progress();
         Await.done(
                 parts.rows()
@@ -220,7 +224,7 @@ public final class Acme implements AutoCloseable {
                 Await.CHANGE);
     }
 
-    /** What the authority said the last time, when it gave nothing. Any thread. */
+    /** Returns the CA's error if the last order failed. Thread-safe. */
     public List<Concern> concerns() {
         Progress last = parts.rows().progress();
         return !parts.config().enabled() || last.problem().isEmpty()

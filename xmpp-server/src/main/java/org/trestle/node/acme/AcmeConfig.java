@@ -8,19 +8,19 @@ import org.trestle.node.config.HostName;
 import org.trestle.node.config.Options;
 
 /**
- * {@code trestle.acme}.
+ * The {@code trestle.acme} options.
  *
- * @param directory of the authority (RFC 8555 7.1.1)
- * @param contacts where the authority writes to, as {@code mailto:} URLs
- * @param names that the certificate is for; empty: the domains and the names of the nodes
+ * @param directory the URL of the CA's directory (RFC 8555 7.1.1)
+ * @param contacts the account's contact addresses, as {@code mailto:} URLs
+ * @param names the names to certify; if empty, the XMPP domains and the nodes' host names
  */
 public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, List<String> names, Way way) {
     private static final String ACME = "trestle.acme.";
     private static final Pattern MAIL = Pattern.compile("[^\\s@,?]+@[^\\s@,?]+");
 
-    /** How the authority finds out that a name leads here. */
+    /** The challenge type with which the CA validates a name. */
     public enum Way {
-        /** Over the shared port when there is one, else by HTTP. */
+        /** TLS-ALPN-01 if there is a shared port, otherwise HTTP-01. */
         AUTO,
         /** RFC 8555 8.3. */
         HTTP_01,
@@ -39,19 +39,20 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
         if (enabled && !agreed) {
             throw options.wrong(
                     ACME + "terms-agreed",
-                    "true when trestle.acme.enabled is: an authority signs for those who agree to its terms of service");
+                    "true when trestle.acme.enabled is true, because the certificate authority requires "
+                            + "agreement to its terms of service");
         }
         return new AcmeConfig(
                 enabled,
                 directory(options),
                 options.list(
                         ACME + "contacts",
-                        "a list of mail addresses, such as [\"admin@example.com\"]",
+                        "a list of email addresses, such as [\"admin@example.com\"]",
                         AcmeConfig::mail),
                 options.list(
                         ACME + "names",
-                        "a list of host names, such as [\"example.com\", \"xmpp1.example.com\"]; one for many hosts"
-                                + " (\"*.example.com\") cannot be had in this way",
+                        "a list of host names, such as [\"example.com\", \"xmpp1.example.com\"]; wildcards "
+                                + "(\"*.example.com\") are not supported",
                         AcmeConfig::name),
                 options.choice(ACME + "challenge", Way.class));
     }
@@ -63,22 +64,22 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
                 return directory;
             }
         } catch (IllegalArgumentException noUrl) {
-            // said below
+            // The error is reported below.
         }
         throw options.wrong(
-                ACME + "directory", "the URL of an authority's directory, such as https://ca.example.com/directory");
+                ACME + "directory", "the URL of an ACME directory, such as https://ca.example.com/directory");
     }
 
     private static String mail(String text) {
         if (!MAIL.matcher(text).matches()) {
-            throw new IllegalArgumentException("no address");
+            throw new IllegalArgumentException("invalid email address");
         }
         return "mailto:" + text;
     }
 
     private static String name(String text) {
         if (HostName.complaint(text) != null) {
-            throw new IllegalArgumentException("no name");
+            throw new IllegalArgumentException("invalid host name");
         }
         return text;
     }

@@ -13,7 +13,7 @@ import org.shredzone.acme4j.exception.AcmeServerException;
 import org.shredzone.acme4j.exception.AcmeUserActionRequiredException;
 import org.trestle.turn.journal.Printable;
 
-/** Why an authority gives no certificate: the message is its own sentence. */
+/** A failed certificate order. The message includes the CA's own explanation, if there is one. */
 final class AcmeFailure extends Exception {
     private static final long serialVersionUID = 1L;
     private static final int LONGEST = 1000;
@@ -31,12 +31,12 @@ final class AcmeFailure extends Exception {
         this.notBefore = notBefore;
     }
 
-    /** What to do. */
+    /** Returns what the operator should do. */
     String cure() {
         return cure;
     }
 
-    /** When the authority takes the next order; null when it does not say. */
+    /** Returns the earliest time at which the CA accepts another order, or null if it did not specify one. */
     @Nullable
     Instant notBefore() {
         return notBefore;
@@ -54,49 +54,52 @@ final class AcmeFailure extends Exception {
             String why = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
             return new AcmeFailure(
                     directory + " cannot be reached: " + why,
-                    "this node has to reach it by HTTPS, and its Java has to trust it; trestle.acme.directory names it",
+                    "check trestle.acme.directory; this node must be able to reach it over HTTPS, and "
+                            + "the Java runtime must trust its certificate",
                     null,
                     failed);
         }
         return new AcmeFailure(
-                directory + " does not answer as authorities do: " + failed.getMessage(),
-                "trestle.acme.directory has to be the URL of an ACME directory",
+                directory + " returned an invalid ACME response: " + failed.getMessage(),
+                "trestle.acme.directory must be the URL of an ACME directory",
                 null,
                 failed);
     }
 
-    /** Whether the authority knows the account no longer. */
+    /** Returns whether the CA reports that the account no longer exists. */
     static boolean isOfLostAccount(AcmeServerException refused) {
         return kind(refused.getProblem()).equals("accountDoesNotExist");
     }
 
     private static String cure(AcmeServerException refused) {
         if (refused instanceof AcmeUserActionRequiredException terms) {
-            return "the terms of service are others now: read and accept them at " + terms.getInstance();
+            return "the terms of service have changed; read and accept them at " + terms.getInstance();
         }
         return cure(kind(refused.getProblem()));
     }
 
-    /** The challenge for a name was not met. */
+    /** Returns the failure for a name whose challenge was not validated. */
     static AcmeFailure of(String name, String way, @Nullable Problem problem) {
         return problem == null
-                ? new AcmeFailure(
-                        "the authority could not tell whether " + name + " leads here (" + way + ")", cure(""))
+                ? new AcmeFailure("the certificate authority could not validate " + name + " (" + way + ")", cure(""))
                 : new AcmeFailure(name + " (" + way + "): " + words(problem), cure(kind(problem)));
     }
 
     private static String cure(String kind) {
         return switch (kind) {
-            case "rateLimited" -> "nothing: it is tried again when the authority allows it";
+            case "rateLimited" ->
+                "no action is needed; the order is retried when the certificate authority's rate " + "limit allows it";
             case "rejectedIdentifier", "unsupportedIdentifier", "caa" ->
-                "the authority does not sign for this name; trestle.acme.names leaves it out, or the CAA record in DNS has to"
-                        + " allow the authority";
+                "the certificate authority does not issue certificates for this name; omit it by "
+                        + "setting trestle.acme.names, or allow the authority in the CAA record in DNS";
             case "invalidContact", "unsupportedContact" -> "correct trestle.acme.contacts";
             case "externalAccountRequired" ->
-                "this authority wants an account that was made elsewhere; take another one with trestle.acme.directory";
+                "this certificate authority requires external account binding, which is not "
+                        + "supported; choose another one with trestle.acme.directory";
             default ->
-                "each name has to lead to the nodes in DNS, with port 80 (HTTP) or 443 (shared port) open to everybody;"
-                        + " trestle.acme.names leaves a name out. SIGHUP tries again at once";
+                "each name must resolve to the nodes, and port 80 (HTTP) or 443 (shared port) must "
+                        + "be publicly reachable; to omit a name, set trestle.acme.names. Send SIGHUP to retry "
+                        + "immediately";
         };
     }
 
@@ -105,7 +108,7 @@ final class AcmeFailure extends Exception {
         return type.substring(type.lastIndexOf(':') + 1);
     }
 
-    /** Its sentence, and those about single names. */
+    /** Returns the detail of the problem and of its subproblems, which concern individual names. */
     private static String words(Problem problem) {
         List<Problem> parts = problem.getSubProblems();
         return Printable.of(Stream.concat(Stream.of(problem), parts.stream())

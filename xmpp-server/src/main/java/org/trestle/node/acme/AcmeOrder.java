@@ -34,9 +34,9 @@ import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.Preflight;
 import org.trestle.node.shell.ConsoleException;
 
-/** Gets one certificate from an authority. Blocks, for {@link #LONGEST} at most. */
+/** Obtains one certificate from a CA. It blocks for at most {@link #LONGEST}. */
 final class AcmeOrder {
-    /** For all that one order waits for. */
+    /** The time allowed for a whole order. */
     static final Duration LONGEST = Duration.ofMinutes(10);
 
     private static final Duration ANSWER = Duration.ofSeconds(30);
@@ -46,9 +46,9 @@ final class AcmeOrder {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param shared whether this node has a port for TLS-ALPN-01
+     * @param shared whether this node has a shared port for TLS-ALPN-01
      */
     record Parts(
             AcmeConfig config,
@@ -63,7 +63,7 @@ final class AcmeOrder {
         this.parts = parts;
     }
 
-    /** Orders a certificate for these names, and gives it to all nodes. */
+    /** Orders a certificate for the names and replicates it to all nodes. */
     void run(List<String> names) throws AcmeFailure, ConsoleException, InterruptedException {
         String directory = parts.config().directory().toString();
         try {
@@ -74,11 +74,11 @@ final class AcmeOrder {
         } catch (AcmeException failed) {
             throw AcmeFailure.of(failed, directory);
         } catch (GeneralSecurityException | IOException impossible) {
-            throw new IllegalStateException("this Java cannot make a key", impossible);
+            throw new IllegalStateException("this Java runtime cannot generate a key", impossible);
         }
     }
 
-    /** False when the authority has lost the account of the cluster. */
+    /** Returns false if the cluster's account no longer exists at the CA. */
     private boolean issue(List<String> names, String directory)
             throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, GeneralSecurityException,
                     IOException {
@@ -106,7 +106,7 @@ final class AcmeOrder {
         return true;
     }
 
-    /** The account of the cluster, made when there is none at this authority. */
+    /** Logs in to the cluster's account at this CA, creating the account if necessary. */
     private Login login(Session session, String directory)
             throws AcmeException, GeneralSecurityException, IOException, ConsoleException {
         AcmeRows.Account known = parts.rows().account(directory);
@@ -122,7 +122,7 @@ final class AcmeOrder {
         return session.login(location, key);
     }
 
-    /** Shows the authority that each name leads to this cluster, whichever node it asks. */
+    /** Completes the challenge for each name. The challenges are replicated first, so the CA may contact any node. */
     private void prove(Order order) throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
         List<Authorization> open = new ArrayList<>();
         List<TokenChallenge> offered = new ArrayList<>();
@@ -160,7 +160,9 @@ final class AcmeOrder {
         }
     }
 
-    /** An authorization of a key is the token, a dot, and the thumbprint (RFC 8555 8.1). */
+    /**
+     * Extracts the token from the key authorization, which is the token, a dot and the key's thumbprint (RFC 8555 8.1).
+     */
     private static String token(TokenChallenge challenge) {
         String authorization = challenge.getAuthorization();
         return authorization.substring(0, authorization.indexOf('.'));
@@ -173,11 +175,12 @@ final class AcmeOrder {
         return authorization
                 .findChallenge(wanted)
                 .orElseThrow(() -> new AcmeFailure(
-                        "the authority does not offer " + (byTls ? "tls-alpn-01" : "http-01") + " for " + name,
-                        "trestle.acme.challenge names another way"));
+                        "the certificate authority does not offer " + (byTls ? "tls-alpn-01" : "http-01") + " for "
+                                + name,
+                        "choose another challenge type with trestle.acme.challenge"));
     }
 
-    /** Looked at like any other certificate before clients see it. */
+    /** Validates the issued certificate like any installed one, and then stores it. */
     private void take(KeyPair key, Object[] chain, String domain) throws AcmeFailure, ConsoleException {
         byte[] keyPem = PemText.write(key.getPrivate());
         byte[] chainPem = PemText.write(chain);
@@ -188,13 +191,13 @@ final class AcmeOrder {
             List<String> objections = parts.preflight().objections(issued, domain, now);
             if (!objections.isEmpty()) {
                 throw new AcmeFailure(
-                        "clients would refuse what was issued: " + String.join("; ", objections),
-                        "ask the authority; trestle.acme.directory names another one");
+                        "clients would reject the issued certificate: " + String.join("; ", objections),
+                        "contact the certificate authority, or choose another one with trestle.acme.directory");
             }
         } catch (PkiException unusable) {
             throw new AcmeFailure(
-                    "what was issued cannot be used: " + unusable.getMessage(),
-                    "ask the authority; trestle.acme.directory names another one");
+                    "the issued certificate cannot be used: " + unusable.getMessage(),
+                    "contact the certificate authority, or choose another one with trestle.acme.directory");
         }
         Await.everywhere(parts.cluster(), parts.rows().issued(keyPem, chainPem));
     }

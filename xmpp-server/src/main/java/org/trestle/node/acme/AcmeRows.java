@@ -24,7 +24,7 @@ import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 
-/** What the cluster keeps of its authority: the account there, the certificate, and how the last order went. Any thread. */
+/** Stores the ACME account, the certificate and the status of the last order in the replicated state. Thread-safe. */
 public final class AcmeRows {
     private static final String TABLE = ".acme";
     private static final String ACCOUNT = "account";
@@ -35,21 +35,21 @@ public final class AcmeRows {
     private final Tables tables;
 
     /**
-     * An account at an authority.
+     * An account at a CA.
      *
-     * @param directory of the authority
-     * @param location by which it knows the account
+     * @param directory the URL of the CA's directory
+     * @param location the URL of the account
      */
     record Account(String directory, String location, KeyPair key) {}
 
     /**
-     * How far the newest order is.
+     * The status of the latest order.
      *
-     * @param by the node whose order it is
-     * @param until when that node has given up at the latest
-     * @param failures in a row
-     * @param next when it is tried again
-     * @param problem what went wrong, in the authority's words; empty while nothing has
+     * @param by the node that performs the order
+     * @param until when that node's claim on the order expires
+     * @param failures the number of consecutive failures
+     * @param next the earliest time of the next attempt
+     * @param problem the CA's error message, or empty if there was no failure
      */
     record Progress(String by, Instant until, int failures, Instant next, String problem, String cure, long version) {
         static final Progress NONE = new Progress("", Instant.EPOCH, 0, Instant.EPOCH, "", "", Change.ABSENT);
@@ -59,7 +59,10 @@ public final class AcmeRows {
         this.tables = tables;
     }
 
-    /** Calls {@code changed} whenever there is another certificate, on the thread that applies the log: it must not block. */
+    /**
+     * Calls {@code changed} whenever a new certificate is stored. It runs on the state machine thread and must not
+     * block.
+     */
     Subscription watch(Runnable changed) {
         BiConsumer<@Nullable Row, @Nullable Row> listener = (before, after) -> {
             if (after != null && after.key().equals(CERTIFICATE)) {
@@ -69,7 +72,7 @@ public final class AcmeRows {
         return tables.watch(TABLE, listener);
     }
 
-    /** The certificate that was issued last; null when there is none. */
+    /** Returns the most recently issued certificate, or null if there is none. */
     public @Nullable ServerIdentity identity(Instant now) throws PkiException {
         Row row = tables.get(TABLE, CERTIFICATE);
         if (row == null) {
@@ -82,7 +85,7 @@ public final class AcmeRows {
         return IdentityFiles.read(files.get(0), files.get(1), null, now);
     }
 
-    /** Keeps a certificate; the order that it came from is over. */
+    /** Stores a certificate and removes the status of its order. */
     CompletionStage<Tables.Outcome> issued(byte[] key, byte[] chain) {
         return tables.commit(Change.of()
                 .put(TABLE, CERTIFICATE, FORMAT.write(out -> {
@@ -93,12 +96,12 @@ public final class AcmeRows {
                 .build());
     }
 
-    /** Nobody orders any more. */
+    /** Removes the order status, which releases the claim on the order. */
     CompletionStage<Tables.Outcome> over() {
         return tables.commit(Change.of().delete(TABLE, ORDER).build());
     }
 
-    /** The account at this authority; null when there is none. */
+    /** Returns the account at this CA, or null if there is none. */
     @Nullable
     Account account(String directory) {
         Row row = tables.get(TABLE, ACCOUNT);
@@ -124,11 +127,11 @@ public final class AcmeRows {
             PrivateKey secret = keys.generatePrivate(new PKCS8EncodedKeySpec(ByteFormat.bytes(in)));
             return new KeyPair(keys.generatePublic(new X509EncodedKeySpec(ByteFormat.bytes(in))), secret);
         } catch (GeneralSecurityException damaged) {
-            throw new IOException("it holds no key", damaged);
+            throw new IOException("the stored ACME account key is invalid", damaged);
         }
     }
 
-    /** The next order makes another one. */
+    /** Deletes the account, so that the next order creates a new one. */
     CompletionStage<Tables.Outcome> forgetAccount() {
         return tables.commit(Change.of().delete(TABLE, ACCOUNT).build());
     }
@@ -149,7 +152,7 @@ public final class AcmeRows {
                                 row.version()));
     }
 
-    /** Writes it when nobody else has since {@code progress} was read: so one node orders, whoever is first. */
+    /** Writes the status only if it has not changed since it was read, so that only one node can claim an order. */
     CompletionStage<Tables.Outcome> progress(Progress progress) {
         return tables.commit(Change.of()
                 .put(

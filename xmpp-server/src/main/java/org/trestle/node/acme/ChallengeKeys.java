@@ -21,8 +21,8 @@ import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.Certificates.KeyAndCertificate;
 
 /**
- * Makes the certificate that proves a name (RFC 8737 3), when somebody asks for it: every node can, from what the cluster
- * knows. It takes a millisecond and is made once for each challenge.
+ * Generates TLS-ALPN-01 validation certificates (RFC 8737 3) on demand from the replicated challenges, so any node can
+ * respond. Generation takes about a millisecond and happens once per challenge.
  */
 final class ChallengeKeys extends X509ExtendedKeyManager {
     private final Challenges challenges;
@@ -49,7 +49,7 @@ final class ChallengeKeys extends X509ExtendedKeyManager {
         return null;
     }
 
-    /** The token of the challenge for a name. */
+    /** Returns the challenge token for a name, which serves as the key alias, or null if there is no challenge. */
     private @Nullable String alias(String name) {
         Challenges.Challenge asked = challenges.of(name);
         if (asked == null) {

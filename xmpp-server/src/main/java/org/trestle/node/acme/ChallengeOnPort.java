@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerTls;
 import org.trestle.net.port.PortService;
 
-/** Answers TLS-ALPN-01 (RFC 8737) on a shared port: with a certificate in the handshake, and nothing after it. */
+/**
+ * Answers TLS-ALPN-01 challenges (RFC 8737) on the shared port. It presents the validation certificate and closes the
+ * connection after the handshake.
+ */
 public final class ChallengeOnPort implements PortService {
     private static final String ALPN = "acme-tls/1";
 
@@ -33,7 +36,7 @@ public final class ChallengeOnPort implements PortService {
         return "no-acme";
     }
 
-    /** Only while an authority may ask: others get to know no more than elsewhere. */
+    /** Offers the protocol only while a challenge is pending, so that it discloses nothing at other times. */
     @Override
     public List<String> protocols() {
         return challenges.any() ? List.of(ALPN) : List.of();

@@ -6,7 +6,7 @@ import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 
-/** Answers HTTP-01 (RFC 8555 8.3), which asks without TLS. */
+/** Answers HTTP-01 challenges (RFC 8555 8.3), which arrive over plain HTTP. */
 public final class ChallengeRoute implements HttpRoute {
     private static final String PATH = "/.well-known/acme-challenge/";
 
@@ -31,7 +31,8 @@ public final class ChallengeRoute implements HttpRoute {
         String authorization = challenges.authorization(request.path().substring(PATH.length()));
         return HttpRoute.now(
                 authorization == null
-                        ? HttpAnswer.refusal(HttpResponseStatus.NOT_FOUND, "no certificate is ordered with this token")
+                        ? HttpAnswer.refusal(
+                                HttpResponseStatus.NOT_FOUND, "there is no pending challenge with this token")
                         : HttpAnswer.of(HttpResponseStatus.OK, "application/octet-stream", authorization));
     }
 }

@@ -12,8 +12,8 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * What the authority may ask for now, known on all nodes: a name that leads to several of them is asked for on any. Each ends
- * by itself, and the next order removes what is left.
+ * Stores the pending ACME challenges for all nodes, because the CA may contact any node that a name resolves to. Each
+ * challenge expires, and the next order removes any that remain.
  */
 public final class Challenges {
     private static final String TABLE = ".acme-challenges";
@@ -23,11 +23,11 @@ public final class Challenges {
     private final Supplier<Instant> clock;
 
     /**
-     * One question with its answer.
+     * A pending challenge.
      *
-     * @param token by which HTTP asks (RFC 8555 8.3)
-     * @param name by which TLS asks (RFC 8737 3)
-     * @param authorization the answer: the token with the thumbprint of the account's key
+     * @param token identifies it for HTTP-01 (RFC 8555 8.3)
+     * @param name identifies it for TLS-ALPN-01 (RFC 8737 3)
+     * @param authorization the key authorization: the token and the thumbprint of the account key
      */
     public record Challenge(String token, String name, String authorization, Instant end) {}
 
@@ -36,14 +36,14 @@ public final class Challenges {
         this.clock = clock;
     }
 
-    /** The answer for a token; null when nobody may ask for it. Any thread. */
+    /** Returns the key authorization for a token, or null if it is unknown or expired. Thread-safe. */
     public @Nullable String authorization(String token) {
         Row row = tables.get(TABLE, token);
         Challenge found = row == null ? null : read(row);
         return found == null || found.end().isBefore(clock.get()) ? null : found.authorization();
     }
 
-    /** The one for a name; null when there is none. Any thread. */
+    /** Returns the pending challenge for a name, or null. Thread-safe. */
     @Nullable
     Challenge of(String name) {
         return now().stream()
@@ -52,7 +52,7 @@ public final class Challenges {
                 .orElse(null);
     }
 
-    /** Whether anything may be asked for. Any thread. */
+    /** Returns whether any challenge is pending. Thread-safe. */
     boolean any() {
         return !now().isEmpty();
     }
@@ -65,7 +65,7 @@ public final class Challenges {
                 .toList();
     }
 
-    /** Takes the place of all that were there. */
+    /** Replaces all stored challenges. */
     CompletionStage<Tables.Outcome> replace(Collection<Challenge> challenges) {
         Change.Builder change = Change.of();
         tables.rows(TABLE).forEach(row -> change.delete(TABLE, row.key()));

@@ -1,6 +1,6 @@
 /**
- * Certificates from an authority that speaks ACME (RFC 8555): one for the whole cluster, ordered by one node, kept where all
- * nodes have it, and answered for by whichever node the authority asks.
+ * Obtains certificates through ACME (RFC 8555). One node orders a single certificate for the whole cluster and stores
+ * it in the replicated state. Any node can answer the CA's challenges.
  */
 @NullMarked
 package org.trestle.node.acme;

@@ -15,7 +15,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 
-/** {@code xmpp alarms}. */
+/** The {@code xmpp alarms} command. */
 public final class AlarmCommands implements Capability {
     private static final Fields<Seen> ALARM = Fields.<Seen>of()
             .with("id", Schema.TEXT, seen -> seen.active().id())
@@ -31,9 +31,9 @@ public final class AlarmCommands implements Capability {
             .optional("node", Schema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node());
 
     private static final Fields<List<Seen>> ALARMS =
-            Fields.lines("alarms", ALARM, AlarmCommands::line, "nothing is wrong, as far as this node can see");
+            Fields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
 
-    /** Those of this node are found by others, which know whom it hurts. */
+    /** For this node, the doctor's own checks report these conditions and also determine their impact. */
     private static final Set<String> TOLD_ELSEWHERE = Set.of(
             Alarm.CERTIFICATE_REFUSED,
             Alarm.DISK_FULL,

@@ -11,7 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
-/** All that is wrong now, as this node sees it. Looks every few seconds, so that it knows since when. Any thread. */
+/**
+ * Tracks the alarms that this node sees. It polls its sources every few seconds to record when each was raised.
+ * Thread-safe.
+ */
 public final class Alarms implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Alarms.class);
     private static final Duration LOOK = Duration.ofSeconds(5);
@@ -21,16 +24,16 @@ public final class Alarms implements AutoCloseable {
     private final Map<String, Since> active = new LinkedHashMap<>();
     private volatile boolean open = true;
 
-    /** Sees what is wrong with one part of the node. */
+    /** Detects the alarm conditions of one part of the node. */
     @FunctionalInterface
     public interface Source {
-        /** From memory; must not block. */
+        /** Returns the current alarms from memory. It must not block. */
         List<Alarm> now();
     }
 
     private record Since(String id, long nanos) {}
 
-    /** An alarm that is on. */
+    /** An active alarm and the time since it was raised. */
     public record Active(String id, Alarm alarm, Duration age) {}
 
     public Alarms(List<Source> sources, Timers timers) {
@@ -38,7 +41,7 @@ public final class Alarms implements AutoCloseable {
         this.timers = timers;
     }
 
-    /** Begins to look. */
+    /** Starts polling the sources. */
     public void begin() {
         if (open) {
             timers.after(LOOK, this::begin);
@@ -46,7 +49,7 @@ public final class Alarms implements AutoCloseable {
         }
     }
 
-    /** Those that are on, the oldest first. */
+    /** Returns the active alarms, oldest first. */
     public List<Active> active() {
         List<Alarm> found = new ArrayList<>();
         sources.forEach(source -> found.addAll(alarmsOf(source)));
@@ -83,7 +86,7 @@ public final class Alarms implements AutoCloseable {
         }
     }
 
-    /** The same for the same trouble, on each node. */
+    /** Derives the ID from the key, so that the same condition has the same ID on every node. */
     private static String id(String key) {
         return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
     }

@@ -15,11 +15,14 @@ import org.trestle.node.console.Await;
 import org.trestle.node.people.Everyone;
 import org.trestle.node.shell.ConsoleException;
 
-/** What is wrong on any node: a call bridge that another node turns away, or its full disk, is known only there. Any thread. */
+/**
+ * Collects the alarms of all nodes. Some conditions, such as a refused call bridge or a full disk, are visible only on
+ * one node. Thread-safe.
+ */
 public final class AllAlarms {
     private static final String SUBJECT = "alarms";
 
-    /** Longer than a node is waited for, and shorter than the doctor has. */
+    /** Longer than the timeout for querying one node, and shorter than the doctor's timeout. */
     private static final Duration PATIENCE = Duration.ofSeconds(4);
 
     private final Alarms own;
@@ -27,12 +30,12 @@ public final class AllAlarms {
     private final Everyone everyone;
 
     /**
-     * An alarm, and who sees it.
+     * An alarm and the node that reports it.
      *
-     * @param node another one, which alone sees it; empty when this node does
+     * @param node the name of the reporting node; empty if this node sees the alarm itself
      */
     public record Seen(Active active, String node) {
-        /** In words that are true on this node. */
+        /** Returns the description, prefixed with the reporting node's name where necessary. */
         public String words() {
             String words = active.alarm().words();
             return node.isEmpty() || words.contains(node) ? words : node + ": " + words;
@@ -50,7 +53,7 @@ public final class AllAlarms {
         return own;
     }
 
-    /** This node's first. Blocks some seconds for nodes that do not answer. */
+    /** Returns all alarms, starting with this node's. It blocks for a few seconds if a node does not respond. */
     public List<Seen> now() throws ConsoleException {
         return merged(Await.done(everyone.ask(SUBJECT), PATIENCE).rows());
     }
@@ -91,7 +94,10 @@ public final class AllAlarms {
                 alarm.cure());
     }
 
-    /** The same trouble has the same id on each node; but what is about nothing else is about the node itself. */
+    /**
+     * Decodes another node's alarm. An alarm without a subject concerns that node itself, so it gets a node-specific
+     * ID.
+     */
     private static Active active(String node, List<String> row) {
         String id = row.get(3).isEmpty()
                 ? UUID.nameUUIDFromBytes((node + " " + row.get(0)).getBytes(StandardCharsets.UTF_8))

@@ -16,7 +16,7 @@ import org.trestle.turn.journal.Printable;
 import org.trestle.turn.journal.RefusalBook;
 import org.trestle.turn.journal.RefusalLine;
 
-/** Call bridges that this node has turned away lately, and that are connected nowhere since. */
+/** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
 public final class BridgeAlarms implements Alarms.Source {
     private static final Duration LATELY = Duration.ofMinutes(10);
 
@@ -29,8 +29,8 @@ public final class BridgeAlarms implements Alarms.Source {
     private final StrangeBridges strangers = new StrangeBridges();
 
     /**
-     * @param domains that call bridges may be in
-     * @param refusals of logins on this node, the latest first
+     * @param domains the domains under which call bridges may connect
+     * @param refusals the refused logins on this node, newest first
      */
     public BridgeAlarms(
             CallBridges callBridges,
@@ -86,6 +86,6 @@ public final class BridgeAlarms implements Alarms.Source {
                 jid,
                 "authenticationFailure",
                 "the call bridge " + jid + " at " + line.address() + " cannot connect: " + line.detail(),
-                "give it the secret that \"xmpp callbridge list --show-secrets\" shows");
+                "configure it with the secret that \"xmpp callbridge list --show-secrets\" shows");
     }
 }

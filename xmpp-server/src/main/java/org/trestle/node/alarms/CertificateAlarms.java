@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.trestle.node.pki.Concern;
 
-/** Certificates that end soon, that clients refuse, and that could not be renewed. */
+/** Raises alarms for certificates that expire soon, that clients will reject, or that could not be renewed. */
 public final class CertificateAlarms implements Alarms.Source {
     private final List<Supplier<List<Concern>>> all;
 
-    /** @param all those who show certificates, each with what is wrong with them */
+    /** @param all supplies the certificate problems of each service that presents a certificate */
     public CertificateAlarms(List<Supplier<List<Concern>>> all) {
         this.all = List.copyOf(all);
     }

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.trestle.node.doctor.Clocks;
 
-/** Clocks that differ from those of the other nodes. They are asked once a minute, and told from memory. */
+/**
+ * Raises an alarm for each node whose clock differs from the others. It compares the clocks once a minute and caches
+ * the result.
+ */
 public final class ClockAlarms implements Alarms.Source {
     private static final Duration PAUSE = Duration.ofMinutes(1);
 

@@ -9,7 +9,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.Role;
 
-/** Nodes that are missing, and a majority that is. */
+/** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements Alarms.Source {
     private final Cluster cluster;
 
@@ -26,10 +26,11 @@ public final class ClusterAlarms implements Alarms.Source {
                     Alarm.QUORUM_LOST,
                     "",
                     "serviceUnavailable",
-                    "this node hears no majority of its cluster and serves nobody: " + status.votersUp() + " of "
-                            + status.voters() + " nodes are up",
-                    "start the nodes that are down, and see that their cluster port gets through; \"xmpp cluster status\""
-                            + " says which, and what to do when they are lost for good"));
+                    "this node has no quorum and refuses connections: " + status.votersUp() + " of " + status.voters()
+                            + " nodes are up",
+                    "start the nodes that are down, and check that their cluster port is reachable; "
+                            + "\"xmpp cluster status\" lists them and explains what to do if they are permanently "
+                            + "lost"));
         }
         for (ClusterStatus.Peer peer : status.peers()) {
             if (!peer.up() && !peer.id().equals(status.self())) {
@@ -37,15 +38,15 @@ public final class ClusterAlarms implements Alarms.Source {
                         Alarm.PEER_MISSING,
                         peer.name(),
                         "connectFailure",
-                        "the node " + peer.name() + " (" + peer.cluster() + ") is not heard",
-                        "start it; when it is gone for good, \"xmpp cluster remove " + peer.name() + "\""));
+                        "the node " + peer.name() + " (" + peer.cluster() + ") is unreachable",
+                        "start it; if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""));
             }
         }
         doubles(status, alarms);
         return alarms;
     }
 
-    /** A machine that was set up anew and joined with its old address, while its former self is still a member. */
+    /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */
     private static void doubles(ClusterStatus status, List<Alarm> alarms) {
         Map<NodeAddress, ClusterStatus.Peer> byAddress = new HashMap<>();
         for (ClusterStatus.Peer peer : status.peers()) {
@@ -57,8 +58,8 @@ public final class ClusterAlarms implements Alarms.Source {
                         gone.id().value(),
                         "error",
                         peer.cluster() + " is a member twice, as " + other.id() + " and " + peer.id()
-                                + ": the majority is counted with a node that is none",
-                        "remove the one that is gone: \"xmpp cluster remove " + gone.id() + "\""));
+                                + ": a node that no longer exists is counted in the quorum size",
+                        "remove the stale member: \"xmpp cluster remove " + gone.id() + "\""));
             }
         }
     }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.Finding;
 import org.trestle.node.doctor.Machine;
 
-/** A disk that fills up, and file descriptors that run out. */
+/** Raises alarms when the host is running out of disk space or file descriptors. */
 public final class MachineAlarms implements Alarms.Source {
     private final String node;
     private final Supplier<Machine> machine;
 
-    /** @param node the name of this one */
+    /** @param node the name of this node */
     public MachineAlarms(String node, Supplier<Machine> machine) {
         this.node = node;
         this.machine = machine;

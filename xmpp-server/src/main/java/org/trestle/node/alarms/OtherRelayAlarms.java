@@ -14,12 +14,12 @@ import org.trestle.node.turn.other.OtherRelay;
 import org.trestle.node.turn.other.OtherRelays;
 import org.trestle.node.turn.other.RelayCondition.Status;
 
-/** Relays beside the cluster's own that cannot be used: allocates on each of them once a minute. */
+/** Raises alarms for unusable external TURN servers. It tests an allocation on each server once a minute. */
 public final class OtherRelayAlarms implements Alarms.Source, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(OtherRelayAlarms.class);
     private static final Duration BETWEEN = Duration.ofMinutes(1);
 
-    /** Before that a relay that starts with this node may not be there yet. */
+    /** The delay before the first check, which gives a server that starts together with this node time to come up. */
     private static final Duration FIRST = Duration.ofSeconds(10);
 
     private final OtherRelays relays;
@@ -49,7 +49,7 @@ public final class OtherRelayAlarms implements Alarms.Source, AutoCloseable {
         try {
             thread.execute(this::look);
         } catch (RejectedExecutionException busy) {
-            log.debug("other relays are looked at later: {}", busy.getMessage());
+            log.debug("postponed the check of the external TURN servers: {}", busy.getMessage());
         }
         timers.after(BETWEEN, this::again);
     }
@@ -74,23 +74,23 @@ public final class OtherRelayAlarms implements Alarms.Source, AutoCloseable {
                         relay.id(),
                         status.word(),
                         name + " refuses the credentials that clients are given for it",
-                        "set its username and password, or its sharedSecret, to what it has (/api/v1/turnServers/"
-                                + relay.id() + ")");
+                        "set its username and password, or its sharedSecret, to the values configured on "
+                                + "that server (/api/v1/turnServers/" + relay.id() + ")");
             case DNS_FAILURE ->
                 new Alarm(
                         Alarm.RELAY_UNAVAILABLE,
                         relay.id(),
                         status.word(),
-                        name + " has no address",
-                        "correct its serverAddress, or the name in DNS");
+                        name + " cannot be resolved in DNS",
+                        "correct its serverAddress or its DNS record");
             case CONNECT_FAILURE, SUCCESS ->
                 new Alarm(
                         Alarm.RELAY_UNAVAILABLE,
                         relay.id(),
                         status.word(),
-                        name + " does not answer, or will not relay",
-                        "see that it runs and that its port gets through from here (/api/v1/turnServers/" + relay.id()
-                                + "/status)");
+                        name + " does not respond or refuses to relay",
+                        "check that it is running and that its port is reachable from this node "
+                                + "(/api/v1/turnServers/" + relay.id() + "/status)");
         };
     }
 

@@ -13,15 +13,20 @@ import org.trestle.turn.journal.RefusalLine;
 import org.trestle.turn.journal.RelayJournal;
 import org.trestle.turn.relay.Refusal;
 
-/** Credentials that this node's relay has refused lately, and that somebody has made in good faith. */
+/**
+ * Raises an alarm when this node's relay has recently refused credentials that appear to come from a legitimate client.
+ */
 public final class RelayAlarms implements Alarms.Source {
     private static final Duration LATELY = Duration.ofMinutes(10);
 
-    /** Whoever only guesses is refused for another cause: he knows no user and no key. */
+    /**
+     * These causes indicate a misconfiguration. An attacker who guesses knows no user or key, and is refused for
+     * another cause.
+     */
     private static final Set<Refusal> IN_GOOD_FAITH = EnumSet.of(
             Refusal.WRONG_PASSWORD, Refusal.EXPIRED, Refusal.RETIRED_KEY, Refusal.NOT_YET_VALID, Refusal.SWITCHED_OFF);
 
-    /** The first bits of addresses as RFC 4193 has them; those of multicast, which nobody comes from, have them, too. */
+    /** The prefix bits of unique local addresses (RFC 4193). Multicast addresses also match, but are never a source. */
     private static final int UNIQUE_LOCAL = 0xfc;
 
     private final RelayJournal journal;
@@ -47,7 +52,10 @@ public final class RelayAlarms implements Alarms.Source {
         return IN_GOOD_FAITH.contains(line.cause()) || (line.cause() == Refusal.UNKNOWN_USER && isNear(line.address()));
     }
 
-    /** Strangers are on the internet; a wrong user from a private network is a mistake of somebody there. */
+    /**
+     * An unknown user from a private network indicates a misconfiguration, whereas one from the internet is probably a
+     * scan.
+     */
     private static boolean isNear(String address) {
         InetAddress client = NetUtil.createInetAddressFromIpAddressString(address);
         return client != null
@@ -64,7 +72,7 @@ public final class RelayAlarms implements Alarms.Source {
                 "the relay of this node has refused "
                         + (line.username() == null ? "" : "the user " + line.username() + " at ") + line.address()
                         + ": " + line.detail(),
-                "give whoever made these credentials the user or key that \"turn credentials list --show-secrets\" shows;"
-                        + " \"turn refusals\" lists all of them");
+                "configure the service that issued these credentials with the user or key that "
+                        + "\"turn credentials list --show-secrets\" shows; \"turn refusals\" lists all refusals");
     }
 }

@@ -6,16 +6,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What this node does not do, though people are sent to it. */
+/** Raises alarms for services that clients are directed to but that are not running on this node. */
 public final class ServiceAlarms implements Alarms.Source {
     private final String node;
     private final BooleanSupplier xmpp;
     private final Supplier<@Nullable String> relay;
 
     /**
-     * @param node the name of this one
-     * @param xmpp whether it is switched on
-     * @param relay why the relay does not run that is switched on; null when it does
+     * @param node the name of this node
+     * @param xmpp whether the XMPP service is enabled
+     * @param relay supplies the reason why the enabled relay is not running, or null
      */
     public ServiceAlarms(String node, BooleanSupplier xmpp, Supplier<@Nullable String> relay) {
         this.node = node;
@@ -31,8 +31,8 @@ public final class ServiceAlarms implements Alarms.Source {
                     Alarm.XMPP_DISABLED,
                     node,
                     "serviceUnavailable",
-                    "XMPP is switched off on " + node,
-                    "type \"xmpp enable\" on it"));
+                    "XMPP is disabled on " + node,
+                    "run \"xmpp enable\" on that node"));
         }
         String why = relay.get();
         if (why != null) {
@@ -41,7 +41,7 @@ public final class ServiceAlarms implements Alarms.Source {
                     node,
                     "serviceUnavailable",
                     node + ": " + why,
-                    "mend that, then type \"turn restart\" on it"));
+                    "fix the cause, then run \"turn restart\" on that node"));
         }
         return alarms;
     }

@@ -7,23 +7,31 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.trestle.node.people.Cause;
 import org.trestle.turn.journal.RefusalLine;
 
-/** Refusals of call bridges that have none of the names that this server knows: somebody has set them up wrongly. */
+/**
+ * Raises alarms for repeatedly refused components that match no configured call bridge and are probably misconfigured.
+ */
 final class StrangeBridges {
-    /** What cures each cause. */
+    /** The remedy for each cause. */
     private static final Map<String, String> CURES = Map.of(
             "no-call-bridge",
-                    "correct its name in its own settings, or add it: \"xmpp callbridge list\" shows those that may connect",
+                    "correct the name in the call bridge's settings, or add the call bridge; \"xmpp "
+                            + "callbridge list\" shows the configured ones",
             "unknown-domain",
-                    "correct the domain in its own settings; \"xmpp multi_domain list\" shows those of this server",
+                    "correct the domain in the call bridge's settings; \"xmpp multi_domain list\" shows "
+                            + "this server's domains",
             "tls-required",
-                    "switch TLS on in its own settings, or name its network in trestle.components.plain-networks");
+                    "enable TLS in the call bridge's settings, or add its network to "
+                            + "trestle.components.plain-networks");
 
-    /** Whoever looks for open ports comes once or twice; a call bridge tries again and again. */
+    /**
+     * The number of refusals that raises an alarm. A port scanner connects once or twice, but a call bridge keeps
+     * retrying.
+     */
     private static final int TRIES = 3;
 
     private static final int MOST = 5;
 
-    /** How often each had been refused before it came back. */
+    /** The refusal count of each component before its current series of attempts. */
     private final Map<String, Long> before = new ConcurrentHashMap<>();
 
     static boolean isStrange(RefusalLine<Cause> line) {
@@ -31,8 +39,8 @@ final class StrangeBridges {
     }
 
     /**
-     * @param refusals of components, none that is older than {@code since}
-     * @param since when they began to count
+     * @param refusals the component refusals that last occurred after {@code since}
+     * @param since the start of the observation window
      */
     List<Alarm> alarms(List<RefusalLine<Cause>> refusals, Instant since) {
         List<RefusalLine<Cause>> strange =

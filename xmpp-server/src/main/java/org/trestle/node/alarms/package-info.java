@@ -1,6 +1,6 @@
 /**
- * What is wrong now, since when, and what cures it. Each {@link org.trestle.node.alarms.Alarms.Source} looks at one part of the
- * node.
+ * Alarms: conditions that need an operator's attention, with their duration and remedy. Each
+ * {@link org.trestle.node.alarms.Alarms.Source} checks one part of the node.
  */
 @NullMarked
 package org.trestle.node.alarms;

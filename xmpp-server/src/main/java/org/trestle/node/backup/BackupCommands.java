@@ -20,20 +20,20 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.XmppControl;
 
-/** {@code backup …}: the whole cluster in one sealed file, and back. */
+/** The {@code backup} commands, which save the whole cluster in one encrypted file and restore it. */
 public final class BackupCommands implements Capability {
     static final String FORCE = "--force";
 
-    /** Whoever finds the file may guess as long as he likes. */
+    /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
     private static final int SHORTEST_PASSPHRASE = 8;
 
     private final Parts parts;
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param own what this node has for itself
-     * @param guests whether an account is a guest's, and ends by itself
+     * @param own this node's local files
+     * @param guests whether an account is a guest account, which expires automatically
      */
     public record Parts(
             Cluster cluster,
@@ -91,7 +91,7 @@ public final class BackupCommands implements Capability {
                 .run(request, new Returning(parts.own(), parts.xmpp(), parts.turn(), parts.changes()));
     }
 
-    /** The one that needs no node. */
+    /** Returns {@code backup check}, the only backup command that works without a running node. */
     public static Verb<?> check() {
         CommandDefinition<BackupCommands, Checked> check = checkDefinition();
         return new Verb<>(
@@ -123,8 +123,8 @@ public final class BackupCommands implements Capability {
                 .create(name.endsWith(BackupFile.ENDING) ? name : name + BackupFile.ENDING, request.has(FORCE));
         String passphrase = request.secret(BackupFile.PASSPHRASE, "passphrase for the backup", true);
         if (passphrase.codePointCount(0, passphrase.length()) < SHORTEST_PASSPHRASE) {
-            throw new ConsoleException("a passphrase has " + SHORTEST_PASSPHRASE
-                    + " letters or more: whoever finds the file can guess as often as he likes");
+            throw new ConsoleException("the passphrase must have at least " + SHORTEST_PASSPHRASE
+                    + " characters, because anyone who obtains the file can try unlimited guesses");
         }
         Freshness.await(parts.cluster(), request);
         OutputStream out = new BufferedOutputStream(file, Seal.BLOCK);
@@ -135,16 +135,17 @@ public final class BackupCommands implements Capability {
         Contents contents = summary.contents();
         int nodes = contents.members().size();
         List<String> lines = new ArrayList<>();
-        lines.add(Saved.name(place) + " holds the whole cluster: " + (nodes == 1 ? "one node" : nodes + " nodes") + ", "
-                + summary.words());
+        lines.add(Saved.name(place) + " contains the whole cluster: " + (nodes == 1 ? "one node" : nodes + " nodes")
+                + ", " + summary.words());
         contents.members().stream()
                 .filter(member -> member.files() == null)
                 .forEach(member -> lines.add(
-                        "but not the certificate and the settings of " + member.name() + ", which did not answer"));
+                        "it lacks the certificate and the settings of " + member.name() + ", which did not respond"));
         if (!contents.caution().isEmpty()) {
             lines.add("it was " + contents.caution());
         }
-        lines.add("nobody can open it without the passphrase: keep that elsewhere; \"backup check\" tries it");
+        lines.add("the file cannot be opened without the passphrase, so store that separately; verify "
+                + "the file with \"backup check\"");
         return new Saved(lines, place);
     }
 }

@@ -10,11 +10,14 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.UnusableFileException;
 
-/** A backup that was read to its end once, and so is known to be whole; it can be read again. Blocks. */
+/**
+ * A backup file that has been read completely once, which verifies its integrity, and that can be read again. Its
+ * methods block.
+ */
 final class BackupFile {
     static final String PASSPHRASE = "--password-file";
 
-    /** Of the names of backups. */
+    /** The file name extension of backups. */
     static final String ENDING = ".bak";
 
     private final Request request;
@@ -31,13 +34,13 @@ final class BackupFile {
         this.summary = summary;
     }
 
-    /** What is done with the backup while it is open. */
+    /** An operation on an open backup. */
     @FunctionalInterface
     interface Use<T> {
         T read(BackupReader backup) throws IOException, ConsoleException;
     }
 
-    /** Reads the file that the first argument names; asks for its passphrase. */
+    /** Asks for the passphrase and verifies the file that the first argument names. */
     static BackupFile open(Request request) throws ConsoleException, IOException {
         String name = found(request.terminal(), request.argument(0));
         String passphrase = request.secret(PASSPHRASE, "passphrase of the backup", false);
@@ -51,7 +54,10 @@ final class BackupFile {
         }
     }
 
-    /** Looks for the file before anybody types a passphrase; older consoles name a backup as it was named when it was made. */
+    /**
+     * Locates the file before the passphrase is requested. The extension is optional, as in the older product's
+     * console.
+     */
     private static String found(Terminal terminal, String name) throws ConsoleException, IOException {
         try {
             terminal.open(name).close();
@@ -75,7 +81,7 @@ final class BackupFile {
         return summary;
     }
 
-    /** For another file with the same passphrase; never with the same key. */
+    /** Returns a cipher for another file, with the same passphrase but a new key. */
     Seal another(SecureRandom random) {
         return Seal.of(passphrase, random);
     }
@@ -83,7 +89,7 @@ final class BackupFile {
     <T> T read(Use<T> use) throws ConsoleException, IOException {
         try (InputStream in = request.terminal().open(name)) {
             if (!Arrays.equals(in.readNBytes(seal.header().length), seal.header())) {
-                throw new UnusableFileException("it is another file than a moment ago");
+                throw new UnusableFileException("it was replaced while the command was running");
             }
             return use.read(new BackupReader(in, seal));
         } catch (UnusableFileException unusable) {

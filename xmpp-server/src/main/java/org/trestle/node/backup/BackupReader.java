@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableException;
 import org.trestle.node.shell.UnusableFileException;
 
-/** Reads a backup once, from its beginning to its end; whatever is wrong with it is an {@link UnusableFileException}. */
+/** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
 final class BackupReader {
     private final DataInputStream in;
     private final Contents contents;
@@ -24,26 +24,29 @@ final class BackupReader {
             table = in.readUTF();
         } catch (UnreadableException newer) {
             throw new UnusableFileException(
-                    "it was written by a newer version of Trestle: use that one, or a later one");
+                    "it was written by a newer version of Trestle; use that version or a later one");
         } catch (EOFException odd) {
             throw endsEarly();
         }
     }
 
     private static UnusableFileException endsEarly() {
-        return new UnusableFileException("it ends too early; take another copy");
+        return new UnusableFileException("it is truncated; use another copy");
     }
 
     Contents contents() {
         return contents;
     }
 
-    /** The table that {@link #next} reads; empty behind the last one. */
+    /** Returns the name of the table that {@link #next} reads, or the empty string after the last table. */
     String table() {
         return table;
     }
 
-    /** The next row of this table, ordered by key; null at its end, after which {@link #table} is the next one. */
+    /**
+     * Returns the next row of the current table in key order. At the end of the table, it returns null and advances
+     * {@link #table}.
+     */
     @Nullable
     Row next() throws IOException {
         try {
@@ -52,7 +55,7 @@ final class BackupReader {
             }
             table = in.readUTF();
             if (table.isEmpty() && in.read() >= 0) {
-                throw new UnusableFileException("there is something behind its end; take another copy");
+                throw new UnusableFileException("it has extra data at the end; use another copy");
             }
             return null;
         } catch (EOFException odd) {

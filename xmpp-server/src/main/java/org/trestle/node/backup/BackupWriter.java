@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
-/** Writes a backup, row by row: it never has more than one block in memory. */
+/** Writes a backup row by row, holding at most one block in memory. */
 final class BackupWriter {
     static final ByteFormat FORMAT = new ByteFormat(1);
 
@@ -37,7 +37,7 @@ final class BackupWriter {
         List<String> names =
                 new ArrayList<>(tables.names().stream().filter(Kinds::isSaved).toList());
         names.remove(Kinds.ACCOUNTS);
-        names.add(0, Kinds.ACCOUNTS); // also when there are none: what belongs to accounts is judged by it
+        names.add(0, Kinds.ACCOUNTS); // Even if empty: it determines the owners of other rows.
         return names;
     }
 

@@ -11,9 +11,9 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 
 /**
- * What is known of a backup after all of it was read.
+ * The result of {@code backup check}.
  *
- * @param heap the bytes that a node may use here
+ * @param heap the maximum heap size of a node on this host, in bytes
  */
 record Checked(Summary summary, long heap) {
     private static final Fields<Contents.Member> MEMBER = Fields.<Contents.Member>of()
@@ -53,7 +53,7 @@ record Checked(Summary summary, long heap) {
     private List<String> nodes() {
         return contents().members().stream()
                 .map(member -> member.name() + " (" + member.cluster() + ")"
-                        + (member.files() == null ? ", without its certificate: it did not answer" : ""))
+                        + (member.files() == null ? ", without its certificate: it did not respond" : ""))
                 .toList();
     }
 
@@ -67,9 +67,9 @@ record Checked(Summary summary, long heap) {
 
     private String result() {
         return fits()
-                ? "whole; this node can load it"
-                : "whole, but it takes " + StateUse.mebibytes(summary.memory())
-                        + " of memory, which is too much for a node here: start it with TRESTLE_JAVA_OPTS=-Xmx"
+                ? "intact; this node can load it"
+                : "intact, but it needs " + StateUse.mebibytes(summary.memory())
+                        + " of memory, which exceeds this node's limit; start the node with TRESTLE_JAVA_OPTS=-Xmx"
                         + (Memory.heapFor(summary.memory()) >> 20) + "m or more";
     }
 }

@@ -13,22 +13,22 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeAddress;
 
 /**
- * What a backup says of itself, before the tables.
+ * The metadata of a backup, which precedes the tables in the file.
  *
- * @param version of Trestle that wrote it
- * @param index the place in the log at which the tables were like this
- * @param caution what is to be known of it, because it was made without a quorum; empty with one
- * @param clustered whether it is of a cluster, which may have one member; else of a node alone
- * @param members all nodes that the cluster had
+ * @param version the Trestle version that wrote the backup
+ * @param index the log index at which the tables were captured
+ * @param caution a warning if the backup was made without a quorum, otherwise empty
+ * @param clustered whether it came from a cluster, possibly of one member, rather than a standalone node
+ * @param members all members of the cluster
  */
 record Contents(Instant made, String version, long index, String caution, boolean clustered, List<Member> members) {
 
     /**
-     * A node of the cluster.
+     * A member of the cluster.
      *
      * @param cluster its address for other nodes
      * @param client its address for clients
-     * @param files what it had for itself: certificates and settings, by their names; null when it did not answer
+     * @param files its local certificates and settings by file name, or null if it did not respond
      */
     record Member(
             String name,
@@ -36,7 +36,7 @@ record Contents(Instant made, String version, long index, String caution, boolea
             String client,
             @Nullable Map<String, byte[]> files) {
 
-        /** Where other nodes have reached it, without the port. */
+        /** Returns the host of the cluster address. */
         String address() {
             return NodeAddress.parse(cluster, 1).host();
         }

@@ -29,10 +29,10 @@ final class Differences {
     private final Predicate<String> guests;
     private final Taker taker;
 
-    /** Accounts that the backup does not have, and that go. */
+    /** The accounts that are absent from the backup and are deleted. */
     private final Set<String> gone = new HashSet<>();
 
-    /** Those that stay all the same. */
+    /** The guest accounts that are absent from the backup but are kept. */
     private final Set<String> stay = new HashSet<>();
 
     private final RoomBackup rooms = new RoomBackup();
@@ -46,8 +46,8 @@ final class Differences {
     }
 
     /**
-     * @param running whether people are connected: then messages that wait stay, and so do guests, who end by themselves
-     * @param guests whether an account is a guest's
+     * @param running whether the cluster is serving clients, in which case offline messages and guest accounts are kept
+     * @param guests whether an account is a guest account, which expires automatically
      */
     Differences(TablesImage now, boolean running, Predicate<String> guests, Taker taker) {
         this.now = now;
@@ -134,7 +134,7 @@ final class Differences {
         return running && Kinds.isRunning(table);
     }
 
-    /** The backup does not have it. */
+    /** Handles a row that exists now but is not in the backup. */
     private void missing(Row row) throws ConsoleException, IOException {
         String owner = Kinds.owner(row.table(), row.key());
         if (row.table().equals(Kinds.ACCOUNTS)) {
@@ -148,7 +148,7 @@ final class Differences {
         }
     }
 
-    /** Only the backup has it. */
+    /** Handles a row that exists only in the backup. */
     private void added(Row saved) throws ConsoleException, IOException {
         String owner = Kinds.owner(saved.table(), saved.key());
         if (!isLeft(saved.table()) || (!owner.isEmpty() && now.get(Kinds.ACCOUNTS, owner) == null)) {

@@ -4,9 +4,9 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 
-/** Answers how a backup treats a table, according to {@link TableCatalog}. */
+/** Classifies tables for backup and restore, according to {@link TableCatalog}. */
 final class Kinds {
-    /** The first in a file: whose rows the others are is known from it. */
+    /** The accounts table. It comes first in the file because it determines the owners of other rows. */
     static final String ACCOUNTS = "users";
 
     private Kinds() {}
@@ -27,7 +27,7 @@ final class Kinds {
         return table.equals(ACCOUNTS) || table.equals("callbridges");
     }
 
-    /** Whose row it is; the empty text when it is nobody's. */
+    /** Returns the account that owns a row, or the empty string if there is none. */
     static String owner(String table, String key) {
         if (!table.equals(ACCOUNTS) && !table.startsWith(Accounts.BELONGINGS)) {
             return "";

@@ -12,11 +12,11 @@ import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * A change of any size that counts on every node at one place in the log. What does not fit into one entry is put aside in the
- * cluster first, a piece at a time. Blocks.
+ * A change of any size that takes effect atomically at one log index. A change that exceeds one log entry is first
+ * staged in the replicated state in chunks. Its methods block.
  */
 final class LargeChange {
-    /** Half of what an entry takes. */
+    /** The maximum chunk size in bytes, half the maximum size of a log entry. */
     private static final int PIECE = 256 << 10;
 
     private static final int MOST = 5_000;
@@ -33,13 +33,16 @@ final class LargeChange {
     private int pieces;
     private int total;
 
-    /** Refuses, in words, when a member would not know what to do with pieces. */
+    /** Throws, with a message for the operator, unless all members support staged changes. */
     @FunctionalInterface
     interface Ready {
         void check() throws ConsoleException;
     }
 
-    /** @param atOnce false where nobody is served yet: then it is never in memory as a whole */
+    /**
+     * @param atOnce whether the change must be atomic; a cluster without clients can commit each chunk separately, so
+     *     the whole change is never in memory
+     */
     LargeChange(Tables tables, boolean atOnce, Ready ready) {
         this.tables = tables;
         this.atOnce = atOnce;
@@ -56,7 +59,7 @@ final class LargeChange {
         total++;
     }
 
-    /** How many rows are written or deleted. */
+    /** Returns the number of rows that are written or deleted. */
     int total() {
         return total;
     }
@@ -81,7 +84,7 @@ final class LargeChange {
         bytes = 0;
     }
 
-    /** What others have left because they ended in the middle. */
+    /** Deletes the chunks left behind by interrupted changes. */
     private void clear() throws ConsoleException {
         List<Row> rows = tables.rows(STAGED);
         for (int from = 0; from < rows.size(); from += MOST) {
@@ -99,7 +102,9 @@ final class LargeChange {
         stage();
         if (!Await.done(tables.commitStaged(name, pieces), Await.CHANGE).applied()) {
             throw new ConsoleException(
-                    Obstacle.BUSY, "somebody else did the same at this moment; nothing was changed, type it again");
+                    Obstacle.BUSY,
+                    "another rollback was running at the same time; nothing was changed, so run the "
+                            + "command again");
         }
     }
 }

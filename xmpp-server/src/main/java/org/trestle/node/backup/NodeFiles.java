@@ -20,8 +20,8 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * What a node has for itself, by names with a slash in them: its settings, and the keys and certificates that clients see. Its identity
- * in the cluster is not among them: a restored node gets a new one.
+ * A node's local files, keyed by relative path: its settings, and the keys and certificates that it presents to
+ * clients. Its cluster identity is excluded, because a restored node gets a new one.
  */
 public final class NodeFiles {
     static final String SETTINGS = "node.state";
@@ -32,7 +32,7 @@ public final class NodeFiles {
     private final NodeConfig.Tls relay;
     private final FileArea area;
 
-    /** Whose certificate it is, and where it came from; each is the beginning of names. */
+    /** The service and origin of a certificate. The constant's name is the prefix of its file names in the backup. */
     enum Source {
         XMPP_INSTALLED,
         XMPP_CONFIGURED,
@@ -45,14 +45,14 @@ public final class NodeFiles {
         }
     }
 
-    /** @param relay the certificate that the configuration has for the relay */
+    /** @param relay the relay's certificate files from the configuration */
     public NodeFiles(NodeConfig config, NodeConfig.Tls relay, FileArea area) {
         this.config = config;
         this.relay = relay;
         this.area = area;
     }
 
-    /** Where this node is for the others. */
+    /** Returns the host of this node's cluster address. */
     String address() {
         return config.node().cluster().host();
     }
@@ -73,7 +73,7 @@ public final class NodeFiles {
         return area;
     }
 
-    /** All of them; blocks. */
+    /** Reads all files. It blocks. */
     Map<String, byte[]> now(NodeState state) throws IOException, PkiException {
         Map<String, byte[]> files = new LinkedHashMap<>();
         files.put(SETTINGS, state.text().getBytes(StandardCharsets.UTF_8));
@@ -128,7 +128,7 @@ public final class NodeFiles {
         files.put(source.name(role, file.name()), file.bytes());
     }
 
-    /** Puts back what this node once made for itself. */
+    /** Restores this node's self-signed key and certificate. */
     void selfSigned(List<PkiFile> files) throws ConsoleException {
         try {
             for (PkiFile file : files) {

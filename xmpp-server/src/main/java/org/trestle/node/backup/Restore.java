@@ -17,14 +17,15 @@ import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Makes a new cluster of a backup: the first machine takes all that the old one knew, the others join it; each gets the certificate
- * that one of the old nodes had. No identity comes back, so an old node that does is a stranger. Blocks.
+ * Creates a new cluster from a backup. The first node loads the replicated state and the others join it; each receives
+ * the certificate of one former member. Node identities are not restored, so a former member that comes back is not
+ * trusted. Its methods block.
  */
 final class Restore {
     static final String AS = "--as";
     static final String DROP_DATA = "--drop-data";
 
-    /** Long enough to set up the other machines. */
+    /** The validity of the join tokens, long enough to set up the other hosts. */
     private static final Duration INVITATION = Duration.ofDays(1);
 
     private final Cluster cluster;
@@ -41,8 +42,9 @@ final class Restore {
         if (cluster.status().clustered()) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "this node is in a cluster, and a backup is restored onto new ones. \"backup rollback\" takes a cluster"
-                            + " that runs back to a backup; \"xmpp cluster disable\" makes this node leave its cluster first");
+                    "this node is already in a cluster, and a backup can be restored only onto new "
+                            + "nodes. Use \"backup rollback\" to roll back a running cluster, or run \"xmpp "
+                            + "cluster disable\" to leave the cluster first");
         }
         BackupFile file = BackupFile.open(request);
         Contents contents = file.summary().contents();
@@ -59,7 +61,7 @@ final class Restore {
         if (contents.clustered()) {
             Await.membership(membership.initialize(request::progress));
         }
-        lines.add("this node has all that the backup of " + Checked.time(contents.made()) + " holds: "
+        lines.add("this node has restored the backup of " + Checked.time(contents.made()) + ": "
                 + file.summary().words());
         lines.addAll(returned(returning, former));
         return new Restored(lines, commands(request, contents, former));
@@ -67,12 +69,12 @@ final class Restore {
 
     private List<String> returned(Returning returning, Contents.Member former) {
         return Stream.concat(
-                        Stream.of("it has the certificate and the settings that " + former.name() + " had"),
+                        Stream.of("it has the certificate and the settings of " + former.name() + " from the backup"),
                         returning.give(former).stream())
                 .toList();
     }
 
-    /** The node whose place this one takes. */
+    /** Returns the former member that this node replaces. */
     private Contents.Member former(Request request, Contents contents) throws ConsoleException {
         String named = request.option(AS);
         List<Contents.Member> members = contents.members();
@@ -87,7 +89,7 @@ final class Restore {
         if (found == null) {
             throw new ConsoleException(
                     Obstacle.MISSING,
-                    "the backup knows no node " + named + "; it has "
+                    "the backup has no node " + named + "; it has "
                             + String.join(
                                     ", ",
                                     members.stream().map(Contents.Member::name).toList()) + ". Nothing was changed");
@@ -107,10 +109,10 @@ final class Restore {
         if (tally.loses() && !request.has(DROP_DATA)) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "this node has something of its own, which would be lost: " + tally.words()
-                            + ". Nothing was changed; repeat with --drop-data to give it up");
+                    "this node has data that would be lost: " + tally.words()
+                            + ". Nothing was changed; repeat with --drop-data to discard it");
         }
-        request.progress("writing what the backup holds");
+        request.progress("writing the data from the backup");
         Rollback.apply(cluster, file, false, account -> false, () -> {});
     }
 
@@ -124,13 +126,13 @@ final class Restore {
         }
         if (token == null) {
             throw new ConsoleException(
-                    "the token is missing, which the first node printed when it was restored; \"xmpp cluster invite\" there"
-                            + " prints another one");
+                    "the token is missing; the first node printed it when it was restored, and \"xmpp "
+                            + "cluster invite\" on that node prints a new one");
         }
         Await.membership(membership.join(member, token, request.has(DROP_DATA), request::progress));
     }
 
-    /** What is to be typed on the other machines, one command on each. */
+    /** Returns the commands to run on the other hosts, one per host. */
     private List<String> commands(Request request, Contents contents, Contents.Member former) throws ConsoleException {
         String file = request.argument(0).substring(request.argument(0).lastIndexOf('/') + 1);
         List<String> commands = new ArrayList<>();

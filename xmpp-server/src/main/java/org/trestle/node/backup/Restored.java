@@ -6,9 +6,9 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 
 /**
- * What was restored on this node.
+ * The result of a restore on this node.
  *
- * @param commands what is to be typed on the other machines, one on each
+ * @param commands the commands to run on the other hosts, one per host
  */
 record Restored(List<String> lines, List<String> commands) {
     static final Fields<Restored> TOLD = Fields.<Restored>of()
@@ -26,7 +26,7 @@ record Restored(List<String> lines, List<String> commands) {
         String done = Done.TOLD.text(new Done(lines));
         return commands.isEmpty()
                 ? done
-                : done + "Type on each of the other machines, where the file is, one of these (valid for a day):\n"
-                        + String.join("\n", commands) + "\n";
+                : done + "Copy the file to each of the other hosts and run one of these commands on each "
+                        + "(valid for one day):\n" + String.join("\n", commands) + "\n";
     }
 }

@@ -16,7 +16,10 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.XmppControl;
 
-/** Gives this node what another one had, or itself before its disk was lost. What cannot be done is told, and all else is done. */
+/**
+ * Restores a former member's local files and settings on this node. A part that fails is reported and does not prevent
+ * the others.
+ */
 final class Returning {
     private final NodeFiles own;
     private final XmppControl xmpp;
@@ -31,20 +34,20 @@ final class Returning {
         this.changes = changes;
     }
 
-    /** A part that may fail without the others. */
+    /** A part of the restore that can fail independently. */
     @FunctionalInterface
     private interface Part {
         void take() throws ConsoleException, IOException, PkiException;
     }
 
-    /** Returns what could not be done, each in a sentence. */
+    /** Restores the member's files, and returns a message for each part that failed or needs attention. */
     List<String> give(Contents.Member member) {
         Map<String, byte[]> files = member.files();
         if (files == null) {
-            return List.of("the file has no certificate of " + member.name()
-                    + ", which did not answer when it was made; \"xmpp certs\" installs one");
+            return List.of("the backup has no certificate of " + member.name()
+                    + ", which did not respond when it was made; install one with \"xmpp certs\"");
         }
-        // Addresses and resolvers of another machine would only keep this one from serving.
+        // Another host's listening addresses and DNS resolvers would not work on this one.
         boolean same = own.address().equals(member.address());
         attempt("the files of \"pki list\"", () -> area(files));
         attempt("the settings of this node", () -> settings(files, same));
@@ -57,7 +60,7 @@ final class Returning {
         try {
             part.take();
         } catch (ConsoleException | IOException | PkiException refused) {
-            remarks.add(what + " did not come back: " + refused.getMessage());
+            remarks.add(what + " could not be restored: " + refused.getMessage());
         }
     }
 
@@ -69,7 +72,10 @@ final class Returning {
         }
     }
 
-    /** One that only the configuration named comes back where the present configuration names none. */
+    /**
+     * Restores the certificate. One that came from the configuration is restored only if the current configuration
+     * names none.
+     */
     private void certificate(Map<String, byte[]> files, boolean same)
             throws ConsoleException, IOException, PkiException {
         NodeState.Certificate found = install(files, Source.XMPP_INSTALLED);
@@ -83,7 +89,7 @@ final class Returning {
                 }
                 return;
             }
-            // With the name of another machine in it this node would make another one.
+            // Install the self-signed certificate, or this node would replace it because it names another host.
             found = found == null ? install(files, Source.XMPP_SELF_SIGNED) : found;
         }
         if (found != null) {
@@ -115,7 +121,7 @@ final class Returning {
         NodeState after = xmpp.state().withEnabled(saved.enabled());
         xmpp.change(same ? after.withListen(saved.listen()).withDns(saved.dns()) : after);
         if (!saved.enabled()) {
-            remarks.add("XMPP is disabled on this node, as it was; \"xmpp enable\" starts it");
+            remarks.add("XMPP is disabled on this node, as in the backup; start it with \"xmpp enable\"");
         }
     }
 

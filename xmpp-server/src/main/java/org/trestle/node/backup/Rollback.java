@@ -20,9 +20,9 @@ import org.trestle.node.console.Saved;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.NewFile;
 
-/** Takes a cluster that runs back to a backup; its members, and who is connected, stay. Blocks. */
+/** Rolls a running cluster back to a backup. The membership and the connections are preserved. Its methods block. */
 final class Rollback {
-    /** Others go on changing things; what they change in the end is theirs. */
+    /** The maximum number of passes. Concurrent changes that follow the last pass are kept. */
     private static final int ROUNDS = 3;
 
     private static final DateTimeFormatter TIME =
@@ -41,31 +41,30 @@ final class Rollback {
     Saved run(Request request) throws ConsoleException, IOException {
         if (!cluster.serving()) {
             throw new ConsoleException(
-                    Obstacle.BUSY,
-                    "this node has no quorum, and without one nothing can be changed (\"xmpp cluster status\")");
+                    Obstacle.BUSY, "this node has no quorum, so nothing can be changed (\"xmpp cluster status\")");
         }
         BackupFile file = BackupFile.open(request);
         Await.done(cluster.tables().barrier(), Await.CHANGE);
         Tally tally = tally(cluster.tables().image(), file, true, guests);
         if (tally.isEmpty()) {
-            return new Saved(List.of("everything is as in the backup already; nothing was changed"), null);
+            return new Saved(List.of("the cluster already matches the backup; nothing was changed"), null);
         }
         if (!request.has(BackupCommands.FORCE)) {
             throw new ConsoleException(
                     Obstacle.CONFLICT,
-                    "nothing was changed yet. This backup is of "
-                            + Checked.time(file.summary().contents().made()) + "; going back to it means: "
-                            + tally.words() + ". Type it again with --force to do it");
+                    "nothing was changed yet. This backup was made at "
+                            + Checked.time(file.summary().contents().made()) + "; a rollback would make these changes: "
+                            + tally.words() + ". Repeat the command with --force to apply them");
         }
         String kept = keep(request, file);
         apply(cluster, file, true, guests, this::ready);
         Await.everywhere(cluster);
         return new Saved(
                 List.of(
-                        "all nodes are back at "
+                        "all nodes are rolled back to "
                                 + Checked.time(file.summary().contents().made()) + ": " + tally.words(),
-                        "what was there before is in " + Saved.name(kept)
-                                + ", with the same passphrase; \"backup rollback\"" + " with it takes this back"),
+                        "the previous state is in " + Saved.name(kept)
+                                + ", with the same passphrase; to undo the rollback, run \"backup rollback\" with that file"),
                 kept);
     }
 
@@ -83,8 +82,8 @@ final class Rollback {
         if (!unable.isEmpty()) {
             throw new ConsoleException(
                     Obstacle.BUSY,
-                    "so much can be changed at once only while all members are up and run this version; "
-                            + String.join(", ", unable) + " did not answer. Nothing was changed");
+                    "a rollback of this size requires all members to be up and to run this version; "
+                            + String.join(", ", unable) + " did not respond. Nothing was changed");
         }
     }
 
@@ -99,7 +98,7 @@ final class Rollback {
         });
     }
 
-    /** Writes the differences until none is left. */
+    /** Writes the differences repeatedly, until none remains or {@link #ROUNDS} passes are done. */
     static void apply(
             Cluster cluster, BackupFile file, boolean running, Predicate<String> guests, LargeChange.Ready ready)
             throws ConsoleException, IOException {

@@ -18,14 +18,14 @@ import org.bouncycastle.crypto.generators.SCrypt;
 import org.trestle.node.shell.UnusableFileException;
 
 /**
- * What a passphrase makes of a file: the first line says what the file is, then come a salt, a value by which the passphrase is
- * known, and a checksum of these. The content follows in blocks of AES-256-GCM, each with its number and whether it is the last one in
- * its nonce; so none can be changed, left out or moved.
+ * The passphrase-based encryption of a backup file. The header consists of a line that identifies the format, a salt, a
+ * passphrase verifier and a checksum of these. The content follows in AES-256-GCM blocks. Each nonce contains the block
+ * number and a last-block flag, so blocks cannot be modified, dropped or reordered.
  *
- * @param header the octets before the content
+ * @param header the bytes that precede the content
  */
 record Seal(byte[] header, SecretKeySpec key) {
-    /** Octets of content in a block; only the last one has fewer, and may have none. */
+    /** The plaintext size of a block in bytes. Only the last block is shorter, and it may be empty. */
     static final int BLOCK = 64 << 10;
 
     static final int TAG = 16;
@@ -37,13 +37,13 @@ record Seal(byte[] header, SecretKeySpec key) {
     private static final int PROOF = 16;
     private static final int KEY = 32;
 
-    /** scrypt with 32 MiB: a tenth of a second for us, and no cheap guess for whoever finds the file. Part of the format. */
+    /** The scrypt cost: 32 MiB and about 0.1 s, which makes guessing expensive. It is part of the file format. */
     private static final int COST = 1 << 15;
 
     private static final int BLOCK_SIZE = 8;
     private static final int PARALLEL = 1;
 
-    /** For a new file. */
+    /** Creates the key and header for a new file. */
     static Seal of(String passphrase, SecureRandom random) {
         byte[] salt = new byte[SALT];
         random.nextBytes(salt);
@@ -54,15 +54,17 @@ record Seal(byte[] header, SecretKeySpec key) {
         return new Seal(header.array(), new SecretKeySpec(keys, 0, KEY, "AES"));
     }
 
-    /** Reads the header, and says in words when this is another file, damaged, or sealed with another passphrase. */
+    /**
+     * Reads the header. The exception distinguishes a file of another format, a damaged header and a wrong passphrase.
+     */
     static Seal read(DataInputStream in, String passphrase) throws IOException {
         byte[] line = in.readNBytes(LINE.length);
         if (!Arrays.equals(line, LINE)) {
             String text = new String(line, StandardCharsets.US_ASCII);
             throw new UnusableFileException(
                     text.startsWith(KIND)
-                            ? "it was written by a newer version of Trestle: use that one, or a later one"
-                            : "it is no backup of Trestle");
+                            ? "it was written by a newer version of Trestle; use that version or a later one"
+                            : "it is not a Trestle backup");
         }
         byte[] rest = in.readNBytes(SALT + PROOF + Integer.BYTES);
         byte[] header = Arrays.copyOf(LINE, LINE.length + rest.length);
@@ -70,17 +72,17 @@ record Seal(byte[] header, SecretKeySpec key) {
         if (rest.length < SALT + PROOF + Integer.BYTES
                 || ByteBuffer.wrap(header).getInt(header.length - Integer.BYTES)
                         != sum(header, header.length - Integer.BYTES)) {
-            throw new UnusableFileException("it is damaged or cut off in its first line; take another copy");
+            throw new UnusableFileException("its header is damaged or truncated; use another copy");
         }
         byte[] salt = Arrays.copyOf(rest, SALT);
         byte[] keys = keys(passphrase, salt);
         if (!MessageDigest.isEqual(proof(keys, salt), Arrays.copyOfRange(rest, SALT, SALT + PROOF))) {
-            throw new UnusableFileException("it was sealed with another passphrase");
+            throw new UnusableFileException("the passphrase is wrong");
         }
         return new Seal(header, new SecretKeySpec(keys, 0, KEY, "AES"));
     }
 
-    /** The same letters are the same passphrase, however the keyboard puts them together. */
+    /** Derives the keys. The passphrase is normalized, so it does not matter how the keyboard composes characters. */
     private static byte[] keys(String passphrase, byte[] salt) {
         byte[] typed = Normalizer.normalize(passphrase, Normalizer.Form.NFC).getBytes(StandardCharsets.UTF_8);
         return SCrypt.generate(typed, salt, COST, BLOCK_SIZE, PARALLEL, 2 * KEY);
@@ -103,7 +105,7 @@ record Seal(byte[] header, SecretKeySpec key) {
         return (int) sum.getValue();
     }
 
-    /** For one block. */
+    /** Returns the cipher for one block. */
     Cipher cipher(int mode, long number, boolean last) throws GeneralSecurityException {
         byte[] nonce =
                 ByteBuffer.allocate(12).putInt(last ? 1 : 0).putLong(number).array();

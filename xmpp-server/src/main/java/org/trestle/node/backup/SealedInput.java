@@ -6,7 +6,9 @@ import java.security.GeneralSecurityException;
 import javax.crypto.Cipher;
 import org.trestle.node.shell.UnusableFileException;
 
-/** Reads what {@link SealedOutput} wrote; nothing of a block before all of it is known to be right. */
+/**
+ * Decrypts the output of {@link SealedOutput}. No data from a block is returned until the whole block is authenticated.
+ */
 final class SealedInput extends InputStream {
     private final InputStream from;
     private final Seal seal;
@@ -48,12 +50,12 @@ final class SealedInput extends InputStream {
             last = sealed.length < Seal.BLOCK + Seal.TAG;
             try {
                 if (sealed.length < Seal.TAG) {
-                    throw new GeneralSecurityException("no block is so short");
+                    throw new GeneralSecurityException("the block is too short");
                 }
                 block = seal.cipher(Cipher.DECRYPT_MODE, number, last).doFinal(sealed);
             } catch (GeneralSecurityException wrong) {
-                throw new UnusableFileException((last ? "it is cut off or damaged" : "it is damaged")
-                        + " behind its first " + number * (Seal.BLOCK >> 10) + " KiB; take another copy");
+                throw new UnusableFileException((last ? "it is truncated or damaged" : "it is damaged")
+                        + " after the first " + number * (Seal.BLOCK >> 10) + " KiB; use another copy");
             }
             number++;
             read = 0;

@@ -5,7 +5,7 @@ import java.io.OutputStream;
 import java.security.GeneralSecurityException;
 import javax.crypto.Cipher;
 
-/** Seals what is written to it, a block at a time. What it writes to stays open. */
+/** Encrypts its input block by block. Closing it does not close the underlying stream. */
 final class SealedOutput extends OutputStream {
     private final OutputStream to;
     private final Seal seal;

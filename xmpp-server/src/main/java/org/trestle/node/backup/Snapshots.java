@@ -25,9 +25,9 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 
-/** Makes backups: the tables of this node at one place in the log, and what each node that answers has for itself. */
+/** Creates backups from this node's tables at one log index and the local files of every node that responds. */
 public final class Snapshots {
-    /** Asks a node for its own files; who answers it also knows how to go back to a backup. */
+    /** The RPC that fetches a node's local files. A node that answers it also supports rollbacks. */
     private static final String FILES = "backup-files";
 
     private static final String NO_FILES = "";
@@ -38,10 +38,10 @@ public final class Snapshots {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * Answers the other nodes, too.
+     * Also registers the handler for requests from other nodes.
      *
-     * @param state what was set for this node
-     * @param executor reads its files
+     * @param state supplies this node's settings
+     * @param executor reads this node's files
      */
     public Snapshots(
             Cluster cluster,
@@ -82,12 +82,12 @@ public final class Snapshots {
         return clock.instant();
     }
 
-    /** The nodes that do not answer, or are of a version that does not know of backups. */
+    /** Returns the nodes that do not respond or that run a version without backup support. */
     List<String> unable() throws ConsoleException {
         return Await.done(everyone.ask(FILES, NO_FILES), Await.CHANGE).silent();
     }
 
-    /** Writes all of it, and returns what it said of itself. */
+    /** Writes a complete backup and returns its summary. */
     Summary write(OutputStream to, Seal seal) throws ConsoleException, IOException {
         TablesImage tables = cluster.tables().image();
         Contents contents = new Contents(
@@ -119,7 +119,7 @@ public final class Snapshots {
         return members;
     }
 
-    /** What is to be known of a backup that was made without a quorum; empty with one. */
+    /** Returns the warning for a backup that is made without a quorum, or the empty string if there is a quorum. */
     private String caution() {
         if (cluster.serving()) {
             return "";
@@ -129,8 +129,8 @@ public final class Snapshots {
                 .map(Peer::lastHeard)
                 .min(Duration::compareTo)
                 .orElse(null);
-        return "made on a node without a quorum, which had last heard another one "
-                + (silent == null ? "before it started" : Ages.words(silent) + " before")
-                + "; what was changed since then is not in it";
+        return "made on a node without a quorum, whose last contact with another node was "
+                + (silent == null ? "before it started" : Ages.words(silent) + " earlier")
+                + "; later changes are not included";
     }
 }

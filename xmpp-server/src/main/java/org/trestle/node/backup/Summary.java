@@ -11,17 +11,17 @@ import org.trestle.cluster.api.TablesImage;
 import org.trestle.cluster.state.Memory;
 
 /**
- * What is in a backup, as known after all of it was read.
+ * A summary of the content of a backup.
  *
- * @param rows how many there are, by table
- * @param domains all domains that it serves
- * @param memory how many bytes it takes in a node
+ * @param rows the number of rows in each table
+ * @param domains the XMPP domains
+ * @param memory the memory that the tables occupy in a node, in bytes
  */
 record Summary(Contents contents, Map<String, Integer> rows, List<String> domains, long memory) {
 
     private static final String DOMAINS = "domains";
 
-    /** What people count, with the tables that hold it. */
+    /** The categories that are counted for the operator, and the table of each. */
     private static final Map<String, String> COUNTED = counted();
 
     private static Map<String, String> counted() {
@@ -35,7 +35,7 @@ record Summary(Contents contents, Map<String, Integer> rows, List<String> domain
         return counted;
     }
 
-    /** Of tables that were written. */
+    /** Summarizes the tables that were just written. */
     static Summary of(Contents contents, TablesImage tables) {
         Map<String, Integer> rows = new TreeMap<>();
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
@@ -63,14 +63,14 @@ record Summary(Contents contents, Map<String, Integer> rows, List<String> domain
         return new Summary(backup.contents(), rows, domains, memory);
     }
 
-    /** By names for programs. */
+    /** Returns the counts by their JSON field names. */
     Map<String, Integer> counts() {
         Map<String, Integer> counts = new LinkedHashMap<>();
         COUNTED.forEach((name, table) -> counts.put(name, rows.getOrDefault(table, 0)));
         return counts;
     }
 
-    /** {@code 12 users, 3 call bridges}; what there is none of is left out. */
+    /** Returns a text such as {@code 12 users, 3 call bridges}, omitting zero counts. */
     String words() {
         List<String> words = new ArrayList<>();
         counts().forEach((name, count) -> {

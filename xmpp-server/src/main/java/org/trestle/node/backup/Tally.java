@@ -8,9 +8,9 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
-/** What going back to a backup would do, for whoever has to decide it. */
+/** Summarizes the changes that a rollback would make, so that the operator can confirm them. */
 final class Tally {
-    /** Names that are told of each kind. */
+    /** The maximum number of names listed per category. */
     private static final int TOLD = 5;
 
     private static final Map<String, String> KINDS = kinds();
@@ -76,7 +76,7 @@ final class Tally {
         }
     }
 
-    /** Whether something would be lost that somebody once typed in. */
+    /** Returns whether data that an operator or user entered would be deleted. */
     boolean loses() {
         return counts.entrySet().stream()
                 .anyMatch(kind -> kind.getValue().go > 0 && !kind.getKey().equals(OTHERS));
@@ -86,7 +86,7 @@ final class Tally {
         return words().isEmpty();
     }
 
-    /** {@code users: 2 removed (a@x, b@x), 1 back; call bridges: 1 as before}. */
+    /** Returns a text such as {@code users: 2 removed (a@x, b@x), 1 restored; call bridges: 1 changed back}. */
     String words() {
         List<String> words = new ArrayList<>();
         counts.forEach((kind, count) -> {

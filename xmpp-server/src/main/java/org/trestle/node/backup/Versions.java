@@ -5,12 +5,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.UnusableFileException;
 
-/** Which Trestle wrote a backup: a newer one may have rows that this one cannot read. */
+/** Rejects backups from a newer Trestle version, which may contain rows that this version cannot read. */
 final class Versions {
     private static final Pattern NUMBERS = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+).*");
     private static final @Nullable String BUILT = Versions.class.getPackage().getImplementationVersion();
 
-    /** This one. */
+    /** The version of this build. */
     static final String OWN = BUILT == null ? "development" : BUILT;
 
     private Versions() {}
@@ -18,11 +18,14 @@ final class Versions {
     static void check(String writer, String reader) throws UnusableFileException {
         if (isNewer(writer, reader)) {
             throw new UnusableFileException("it was written by Trestle " + writer + ", and this is " + reader
-                    + ": install that one, or a later one");
+                    + "; install that version or a later one");
         }
     }
 
-    /** Builds without a number are as old as any. */
+    /**
+     * Returns whether the first version is newer. A build without a version number is neither newer nor older than
+     * another.
+     */
     static boolean isNewer(String one, String other) {
         Matcher first = NUMBERS.matcher(one);
         Matcher second = NUMBERS.matcher(other);

@@ -1,4 +1,4 @@
-/** The whole cluster in one sealed file: making it, looking into it, and going back to it. */
+/** Creates, verifies, restores and rolls back to backups. A backup contains the whole cluster in one encrypted file. */
 @NullMarked
 package org.trestle.node.backup;
 

@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One JSON object for each line of the log. Logback's own encoder would write the values of a message without their names, and the
- * time as a number.
+ * Encodes each log event as one JSON object. Logback's own encoder would omit the names of a message's values and write
+ * the time as a number.
  */
 final class JsonLines extends EncoderBase<ILoggingEvent> {
     private static final JsonFactory JSON = new JsonFactory();
@@ -26,7 +26,7 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
     private static final int MAX_MESSAGE_CHARS = 4000;
     private static final int MAX_STACK_TRACE_CHARS = 32_000;
 
-    /** What stands for a value in a message, with its name when it has one: {@code user={}}, {@code user="{}"}. */
+    /** Matches a placeholder in a format string, with its name if it has one: {@code user={}}, {@code user="{}"}. */
     private static final Pattern PLACE = Pattern.compile("(?:([A-Za-z][\\w-]*)=\"?)?\\{}");
 
     @Override

@@ -1,4 +1,4 @@
-/** How the process writes its log. Imports nothing of ours but the configuration. */
+/** The format, level and rate limit of the log. This package depends only on the configuration. */
 @NullMarked
 package org.trestle.node.logs;
 

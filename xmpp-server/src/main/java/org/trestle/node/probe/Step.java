@@ -3,9 +3,9 @@ package org.trestle.node.probe;
 import java.util.List;
 
 /**
- * One step of a way.
+ * The result of one step of a connection probe.
  *
- * @param name for programs: srv, address, tcp, tls, certificate, stream, secret, leader
+ * @param name the machine-readable name: srv, address, tcp, tls, certificate, stream, secret or leader
  */
 record Step(String name, boolean success, String words) {
     static final String CERTIFICATE = "certificate";
@@ -18,19 +18,23 @@ record Step(String name, boolean success, String words) {
         return new Step(name, false, words);
     }
 
-    /** What to do when it failed. */
+    /** Returns the remedy for a failure of this step. */
     String cure() {
         return switch (name) {
             case "srv", "address" ->
-                "\"dns expected\" prints the lines that your zone needs, \"dns check\" says what is wrong with it";
+                "\"dns expected\" prints the records that your zone needs, and \"dns check\" reports "
+                        + "what is wrong with it";
             case "tcp" ->
-                "see that this node runs, and that the port gets through to it; \"dns check\" says whether the record is right";
+                "check that the node is running and that the port is reachable; \"dns check\" "
+                        + "verifies the DNS record";
             case "tls", "stream" ->
-                "\"dns check\" says whether the record names the right port, \"xmpp cluster status\" whether that node serves";
+                "\"dns check\" verifies the port in the DNS record, and \"xmpp cluster status\" "
+                        + "shows whether that node accepts connections";
             case CERTIFICATE ->
-                "type \"xmpp certs <key> <crt> <bundle>\" on that node, with a certificate for these names";
-            case "secret" -> "give the call bridge the secret that \"xmpp callbridge list --show-secrets\" shows";
-            default -> "\"xmpp cluster status\" says which nodes are up, and what to do";
+                "run \"xmpp certs <key> <crt> <bundle>\" on that node, with a certificate for these names";
+            case "secret" ->
+                "configure the call bridge with the secret that \"xmpp callbridge list " + "--show-secrets\" shows";
+            default -> "\"xmpp cluster status\" shows which nodes are up and what to do";
         };
     }
 

@@ -1,14 +1,14 @@
 package org.trestle.node.ssh;
 
-/** Breaks lines that are wider than a screen between words, and goes on below the column where the text began. */
+/** Wraps long lines at word boundaries, and indents continuation lines to the column where the text began. */
 final class FittedText {
-    /** A narrower rest of a line is no column any more. */
+    /** The minimum width of a wrapped column, in characters. */
     private static final int NARROWEST = 24;
 
     private FittedText() {}
 
     static String of(String text, int width) {
-        if (width < NARROWEST || text.startsWith("{")) { // JSON is one line for programs
+        if (width < NARROWEST || text.startsWith("{")) { // JSON output must stay on one line.
             return text;
         }
         StringBuilder fitted = new StringBuilder();
@@ -30,7 +30,7 @@ final class FittedText {
         String rest = line;
         while (rest.length() > width) {
             int space = rest.lastIndexOf(' ', width);
-            if (space <= indent.length()) { // one long word, which the screen breaks
+            if (space <= indent.length()) { // The terminal wraps a word that is too long.
                 break;
             }
             to.append(rest.substring(0, space).stripTrailing()).append('\n');
@@ -39,7 +39,7 @@ final class FittedText {
         to.append(rest);
     }
 
-    /** Where the last column of a table, or what stands behind a label, begins. */
+    /** Returns the position of the last table column, or of the value after a label. */
     private static int column(String line, int width) {
         int gap = line.lastIndexOf("  ", width - NARROWEST);
         int label = line.indexOf(" : ");

@@ -18,8 +18,8 @@ import org.trestle.cluster.disk.Durable;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * What a client knows this node by: {@code tls/ssh.key} of the data directory, as OpenSSH writes keys. It is not a part of the
- * node's membership, so that joining a cluster alarms no client.
+ * The node's SSH host key, stored in OpenSSH format as {@code tls/ssh.key} in the data directory. It is independent of
+ * the cluster membership, so joining a cluster does not trigger host key warnings in clients.
  */
 public final class HostKey {
     private final KeyPair pair;
@@ -28,7 +28,7 @@ public final class HostKey {
         this.pair = pair;
     }
 
-    /** The node's key; made when there is none. */
+    /** Loads the host key, generating it if it does not exist. */
     public static HostKey in(Path data) throws ConsoleException {
         Path folder = data.resolve("tls");
         Path file = folder.resolve("ssh.key");
@@ -47,8 +47,8 @@ public final class HostKey {
             return new HostKey(made);
         } catch (IOException | GeneralSecurityException unusable) {
             throw new ConsoleException(
-                    "the key that SSH clients know this node by cannot be used: " + file + ": " + unusable.getMessage()
-                            + "; move it away, and the node makes another one when it starts",
+                    "the SSH host key cannot be used: " + file + ": " + unusable.getMessage()
+                            + "; move the file away, and the node generates a new key when it starts",
                     unusable);
         }
     }
@@ -57,7 +57,7 @@ public final class HostKey {
         Iterable<KeyPair> pairs = SecurityUtils.loadKeyPairIdentities(
                 null, NamedResource.ofName(file.toString()), new ByteArrayInputStream(Files.readAllBytes(file)), null);
         if (pairs == null || !pairs.iterator().hasNext()) {
-            throw new IOException("there is no private key in it");
+            throw new IOException("the file contains no private key");
         }
         return pairs.iterator().next();
     }
@@ -66,7 +66,7 @@ public final class HostKey {
         return pair;
     }
 
-    /** As clients show it at the first connection. */
+    /** Returns the SHA-256 fingerprint, as clients display it on their first connection. */
     public String fingerprint() {
         return KeyUtils.getFingerPrint(BuiltinDigests.sha256, pair.getPublic());
     }

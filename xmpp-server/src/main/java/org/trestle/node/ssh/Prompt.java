@@ -21,7 +21,10 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 
-/** Where somebody types: with Tab, {@code ?}, and the lines of this session, as far as no secret can be in them. */
+/**
+ * The interactive prompt, with Tab completion, {@code ?} help and a session history that omits lines that may contain
+ * secrets.
+ */
 final class Prompt {
     private static final int MOST_LINES = 500;
 
@@ -31,14 +34,17 @@ final class Prompt {
     private final LineReader reader;
     private Verb.Right right = Verb.Right.LOOK;
 
-    /** What there is to type. */
+    /** The available commands and argument values. */
     record Help(List<Verb<?>> verbs, Suggestions.Values values) {
         Suggestions of(Verb.Right right) {
             return new Suggestions(
                     verbs.stream().filter(verb -> right.covers(verb.right())).toList(), values);
         }
 
-        /** Whether a line may hold a secret: one that is no command, too, when it is as long as one that does. */
+        /**
+         * Returns whether a line may contain a secret. An unrecognized line counts if it has as many words as a command
+         * with a secret.
+         */
         boolean isSecret(List<String> typed) {
             CommandWords commands = new CommandWords(verbs);
             List<String> words;
@@ -90,7 +96,7 @@ final class Prompt {
         return reader.readLine(text);
     }
 
-    /** In memory, as long as the session lasts. */
+    /** The command history, which is kept in memory for the duration of the session. */
     private final class Remembered extends DefaultHistory {
         @Override
         public void add(Instant time, String line) {
@@ -111,7 +117,10 @@ final class Prompt {
         }
     }
 
-    /** Answers {@code ?} at once, and leaves the line as it is. Within an argument it is a character like others. */
+    /**
+     * Shows help as soon as {@code ?} is typed, leaving the line unchanged. Inside an argument, {@code ?} is an
+     * ordinary character.
+     */
     private boolean explain() {
         ParsedLine line = TypedLines.PARSER.parse(
                 reader.getBuffer().upToCursor(), reader.getBuffer().cursor(), Parser.ParseContext.COMPLETE);
@@ -129,7 +138,7 @@ final class Prompt {
                 .collect(Collectors.joining("\n"));
         reader.printAbove(FittedText.of(
                 text + Printable.of(reader.getBuffer().toString()) + "?\n"
-                        + (next.isEmpty() ? "  nothing may follow" : Printable.lines(shown)),
+                        + (next.isEmpty() ? "  no further arguments" : Printable.lines(shown)),
                 screen.width()));
         return true;
     }

@@ -17,7 +17,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 import org.trestle.turn.journal.Printable;
 
-/** Somebody's screen and keyboard at the other end of a connection. Text is laid out for its width. */
+/** The terminal of an SSH client. Output is wrapped to its width. */
 final class Screen implements Terminal, Closeable {
     private static final int USUAL_WIDTH = 80;
     private static final int USUAL_HEIGHT = 24;
@@ -41,7 +41,9 @@ final class Screen implements Terminal, Closeable {
         return new Screen(terminal);
     }
 
-    /** One of those that JLine knows by itself: others it would ask a program of this machine for. */
+    /**
+     * Maps the terminal type to one that JLine has built in, because JLine would run an external program for others.
+     */
     private static String type(Environment environment) {
         String type = environment.getEnv().getOrDefault(Environment.ENV_TERM, "dumb");
         if (type.startsWith("screen") || type.startsWith("tmux")) {
@@ -76,8 +78,8 @@ final class Screen implements Terminal, Closeable {
     static ConsoleException notHere(String name) {
         return new ConsoleException(
                 name.indexOf('/') >= 0
-                        ? "a file is named without folders here: upload " + name + " with sftp first"
-                        : "nobody has uploaded a file " + name + " with sftp");
+                        ? "file names cannot contain directories here; upload " + name + " with sftp first"
+                        : "no file " + name + " was uploaded with sftp");
     }
 
     @Override
@@ -90,7 +92,7 @@ final class Screen implements Terminal, Closeable {
     public void live(String text) throws IOException {
         out(text);
         if (terminal.writer().checkError()) {
-            throw new IOException("nobody reads any more");
+            throw new IOException("the client has disconnected");
         }
     }
 
@@ -102,11 +104,11 @@ final class Screen implements Terminal, Closeable {
     @Override
     public byte[] file(String name) throws ConsoleException {
         throw name.equals("-")
-                ? new ConsoleException("there is no standard input here; leave the option out to be asked")
+                ? new ConsoleException("standard input is not available here; omit the option to be prompted")
                 : notHere(name);
     }
 
-    /** Asks without showing what is typed, and remembers nothing. */
+    /** Prompts without echo and without recording history. */
     @Override
     public String secret(String prompt) throws ConsoleException {
         LineReader reader = LineReaderBuilder.builder()

@@ -11,9 +11,12 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 import org.trestle.turn.journal.Printable;
 
-/** A command that a client sends along: {@code ssh admin@node xmpp cluster status}. Its exit code is the client's. */
+/**
+ * Runs a command from an SSH exec request, such as {@code ssh admin@node xmpp cluster status}, and returns its exit
+ * code to the client.
+ */
 final class SentCommand extends SshProgram {
-    /** The most that comes in on standard input, as on the node's own console. */
+    /** The maximum size of standard input in bytes, the same as on the local console. */
     private static final int MOST_INPUT = 16 << 20;
 
     private final String line;
@@ -32,11 +35,11 @@ final class SentCommand extends SshProgram {
         Operator caller = callers.find(channel.getSession().getUsername());
         Streams streams = new Streams();
         if (caller == null) {
-            streams.err("FAILURE: this account may not log in any longer\n");
+            streams.err("FAILURE: this account no longer has SSH access\n");
             return 1;
         }
         if (line.startsWith("scp ")) {
-            streams.err("FAILURE: files are copied with SFTP here: type sftp, or scp without -O\n");
+            streams.err("FAILURE: only SFTP is supported for file transfers; use sftp, or scp without -O\n");
             return 1;
         }
         if (environment.getPtyModes().isEmpty()) {
@@ -47,7 +50,7 @@ final class SentCommand extends SshProgram {
         }
     }
 
-    /** Without a terminal there is nobody to ask. */
+    /** The streams of a session without a pseudo-terminal, which cannot prompt for input. */
     private final class Streams implements Terminal {
         @Override
         public void out(String text) throws IOException {
@@ -83,7 +86,7 @@ final class SentCommand extends SshProgram {
 
         @Override
         public String secret(String prompt) throws ConsoleException {
-            throw new ConsoleException("there is no terminal to ask on; ssh -t brings one");
+            throw new ConsoleException("cannot prompt without a terminal; use ssh -t");
         }
     }
 }

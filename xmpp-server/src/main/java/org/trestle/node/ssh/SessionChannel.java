@@ -7,8 +7,8 @@ import org.apache.sshd.server.channel.ChannelSession;
 import org.apache.sshd.server.channel.ChannelSessionFactory;
 
 /**
- * The channel of a command, which tells the exit code before it says that nothing more comes. The library does it the other way round,
- * and a client that is quick to close the channel then never hears of the code.
+ * A session channel that sends the exit status before EOF. The library uses the opposite order, so a client that closes
+ * the channel quickly would miss the status.
  */
 final class SessionChannel extends ChannelSession {
     static final ChannelSessionFactory FACTORY = new ChannelSessionFactory() {

@@ -38,11 +38,12 @@ import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.PkiException;
 
 /**
- * The file area over SFTP: one folder of files. Administrators write; what may be a secret nobody reads back, neither keys nor lists
- * of passwords, so that only requests and certificates come out. A file is there when all of it has come.
+ * Exposes the file area over SFTP as a single directory. Only administrators can write. Only certificates and
+ * certificate requests can be downloaded, because other files may contain keys or passwords. An uploaded file becomes
+ * visible when it is complete.
  */
 final class SftpArea implements SftpFileSystemAccessor, SftpEventListener {
-    /** Whether the client has closed a file; one that it left open is not whole. */
+    /** Set when the client closes a file. A file that it left open is incomplete. */
     private static final AttributeKey<Boolean> WHOLE = new AttributeKey<>();
 
     private final FileArea files;
@@ -53,14 +54,17 @@ final class SftpArea implements SftpFileSystemAccessor, SftpEventListener {
         this.callers = callers;
     }
 
-    /** The way of every name: it is that of the area, or of a file in it, whether there is one or not. */
+    /**
+     * Resolves every client path. It accepts only the root directory and file names directly in it, whether or not they
+     * exist.
+     */
     @Override
     public Path resolveLocalFilePath(SftpSubsystemProxy client, Path root, String name) throws IOException {
         caller(client);
         Path path = SftpFileSystemAccessor.super.resolveLocalFilePath(client, root, name);
         Path plain = path.toAbsolutePath().normalize();
         if (plain.getNameCount() > 1 || (plain.getNameCount() == 1 && !files.isName(name(plain)))) {
-            throw new NoSuchFileException(name, null, "there are no folders here");
+            throw new NoSuchFileException(name, null, "directories are not supported");
         }
         return path;
     }
@@ -72,14 +76,14 @@ final class SftpArea implements SftpFileSystemAccessor, SftpEventListener {
     private Operator caller(SftpSubsystemProxy client) throws IOException {
         Operator caller = callers.find(client.getServerSession().getUsername());
         if (caller == null) {
-            throw new AccessDeniedException("this account may not log in any longer");
+            throw new AccessDeniedException("this account no longer has SSH access");
         }
         return caller;
     }
 
     private void mayWrite(SftpSubsystemProxy client, Path file) throws IOException {
         if (caller(client).role() != Operator.Role.ADMIN) {
-            throw new AccessDeniedException(name(file), null, "only administrators write here");
+            throw new AccessDeniedException(name(file), null, "only administrators can modify files");
         }
     }
 
@@ -96,14 +100,14 @@ final class SftpArea implements SftpFileSystemAccessor, SftpEventListener {
         try {
             if (!options.contains(StandardOpenOption.WRITE)) {
                 if (files.has(name) && !files.isPublic(name)) {
-                    throw new AccessDeniedException(name, null, "what may be a secret is not given out");
+                    throw new AccessDeniedException(name, null, "files that may contain secrets cannot be downloaded");
                 }
                 return Files.newByteChannel(files.path(name), StandardOpenOption.READ);
             }
             mayWrite(client, file);
-            // Without a handle a client only sets the length of what it has sent, which changes nothing.
+            // Without a handle, the client is only setting the length of an uploaded file, which has no effect.
             if (opened != null && files.has(name) && !options.contains(StandardOpenOption.TRUNCATE_EXISTING)) {
-                throw new AccessDeniedException(name, null, "a file is sent as a whole");
+                throw new AccessDeniedException(name, null, "only complete files can be uploaded");
             }
             return new Upload(files, name);
         } catch (PkiException unusable) {
@@ -175,22 +179,22 @@ final class SftpArea implements SftpFileSystemAccessor, SftpEventListener {
 
     @Override
     public void createDirectory(SftpSubsystemProxy client, Path folder) throws IOException {
-        throw new AccessDeniedException(name(folder), null, "there are no folders here");
+        throw new AccessDeniedException(name(folder), null, "directories are not supported");
     }
 
     @Override
     public void createLink(SftpSubsystemProxy client, Path link, Path existing, boolean symbolic) throws IOException {
-        throw new AccessDeniedException(name(link), null, "there are no links here");
+        throw new AccessDeniedException(name(link), null, "links are not supported");
     }
 
     @Override
     public void copyFile(SftpSubsystemProxy client, Path from, Path to, Collection<CopyOption> options)
             throws IOException {
-        throw new AccessDeniedException(name(to), null, "a file is sent as a whole");
+        throw new AccessDeniedException(name(to), null, "only complete files can be uploaded");
     }
 
-    // Clients set the times, modes and owners of what they have sent. Here all files belong to the node, and to nobody
-    // else.
+    // Clients set the times, modes and owners of uploaded files. These requests are ignored because the node owns all
+    // files.
 
     @Override
     public void setFileAttribute(

@@ -18,7 +18,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
-/** The prompt: reads a line, runs it, and asks for the next one. */
+/** The interactive shell, which reads and runs commands in a loop. */
 final class Shell extends SshProgram {
     private static final Logger log = LoggerFactory.getLogger(Shell.class);
     private static final List<String> ENDS = List.of("exit", "quit", "logout");
@@ -27,9 +27,9 @@ final class Shell extends SshProgram {
     private final Executor threads;
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param node its name, which the prompt shows
+     * @param node the node name shown in the prompt
      */
     record Parts(String node, TypedLines lines, SshCallers callers, Prompt.Help help) {}
 
@@ -45,11 +45,12 @@ final class Shell extends SshProgram {
         Operator caller = parts.callers().find(name);
         try (Screen screen = Screen.open(environment, in(), out())) {
             if (caller != null && caller.role() == Operator.Role.API) {
-                screen.err(caller.name() + " is for programs, which send a command along: ssh -p 2222 " + caller.name()
-                        + "@node xmpp status\n");
+                screen.err(
+                        caller.name() + " is an API account and has no interactive shell; pass a command: ssh -p 2222 "
+                                + caller.name() + "@node xmpp status\n");
                 return 1;
             }
-            screen.out("\"?\" shows what may come next, Tab completes it, \"exit\" ends.\n");
+            screen.out("Type \"?\" for help, Tab to complete a word, or \"exit\" to log out.\n");
             Prompt prompt = new Prompt(parts.node(), screen, parts.help());
             int last = 0;
             while (caller != null) {
@@ -69,14 +70,14 @@ final class Shell extends SshProgram {
                     last = run(line, caller, screen);
                 }
             }
-            screen.err("this account may not log in any longer\n");
+            screen.err("this account no longer has SSH access\n");
             return 1;
         }
     }
 
     /**
-     * Runs a command on a thread of its own. Ctrl-C turns away from it, as on the node's own console: what it has begun it
-     * does to the end, and it is told that nobody listens.
+     * Runs a command on a separate thread. As on the local console, Ctrl-C detaches from the command without cancelling
+     * it; its further terminal operations then fail.
      */
     private int run(String line, Operator caller, Screen screen) {
         AtomicBoolean away = new AtomicBoolean();
@@ -91,30 +92,30 @@ final class Shell extends SshProgram {
                 try {
                     exit[0] = parts.lines().run(line, caller, new Heard(screen, away));
                 } catch (IOException gone) {
-                    log.debug("ssh: the operator turned away from \"{}\"", caller.name());
+                    log.debug("ssh: the operator \"{}\" detached from a command", caller.name());
                 } finally {
                     over.countDown();
                 }
             });
             over.await();
         } catch (RejectedExecutionException full) {
-            screen.err("FAILURE: many commands are running on this node already; try again in a moment\n");
+            screen.err("FAILURE: too many commands are running on this node; try again in a moment\n");
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } finally {
             screen.terminal().handle(Signal.INT, org.jline.terminal.Terminal.SignalHandler.SIG_IGN);
         }
         if (away.get()) {
-            screen.err("^C\nwhat this command had begun may still happen\n");
+            screen.err("^C\nthe command may still complete in the background\n");
         }
         return exit[0];
     }
 
-    /** A screen as long as somebody looks at it. */
+    /** Forwards to the terminal until the operator detaches with Ctrl-C. */
     private record Heard(Screen screen, AtomicBoolean away) implements Terminal {
         private Screen here() throws IOException {
             if (away.get()) {
-                throw new IOException("nobody listens any more");
+                throw new IOException("the operator has detached from the command");
             }
             return screen;
         }

@@ -5,9 +5,9 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.accounts.SshAccess;
 
-/** The accounts that may come in over SSH, as of now. */
+/** Looks up the operator accounts that currently have SSH access. */
 record SshCallers(Operators operators, SshAccess access) {
-    /** Whoever this name belongs to; null when he may not come in. */
+    /** Returns the operator account with this name, or null if it does not exist or has no SSH access. */
     @Nullable
     Operator find(String name) {
         Operator operator = operators.find(name);

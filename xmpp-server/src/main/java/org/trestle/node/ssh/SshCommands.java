@@ -25,7 +25,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code user ssh …} and {@code user key …}: who may log in with SSH, and how. */
+/** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
 public final class SshCommands implements Capability {
     private record Standing(String state, int port, String fingerprint, List<String> names) {}
 
@@ -35,7 +35,7 @@ public final class SshCommands implements Capability {
             .with("Key of this node", "fingerprint", Schema.TEXT, Standing::fingerprint)
             .with("Accounts", "accounts", Schema.list(Schema.TEXT), Standing::names);
 
-    /** @param line as in a file {@code authorized_keys} */
+    /** @param line the key in {@code authorized_keys} format */
     private record Key(String fingerprint, String kind, String comment, String line) {}
 
     private static final Fields<Key> KEY = Fields.<Key>of()
@@ -50,7 +50,7 @@ public final class SshCommands implements Capability {
 
     private final Parts with;
 
-    /** What they work with. */
+    /** The dependencies of the commands. */
     public record Parts(Cluster cluster, Operators operators, SshAccess access, SshPlace place) {}
 
     public SshCommands(Parts with) {
@@ -110,7 +110,7 @@ public final class SshCommands implements Capability {
         if (operator == null) {
             throw new ConsoleException(
                     Obstacle.MISSING,
-                    "there is no account " + request.argument(0) + " without XMPP; to see them, type: user list");
+                    "there is no operator account " + request.argument(0) + "; to list the accounts, type: user list");
         }
         return operator.name();
     }
@@ -141,11 +141,11 @@ public final class SshCommands implements Capability {
             told.add(name + " may log in with the key " + key.fingerprint());
         }
         if (told.isEmpty()) {
-            throw new ConsoleException("there is no public key in it");
+            throw new ConsoleException("the input contains no public key");
         }
         if (keys.size() > SshAccess.MOST_KEYS) {
-            throw new ConsoleException("an account has at most " + SshAccess.MOST_KEYS + " keys; \"user key list "
-                    + name + "\" shows them, \"user key del\" takes one back");
+            throw new ConsoleException("an account can have at most " + SshAccess.MOST_KEYS
+                    + " keys; list them with \"user key list " + name + "\" and remove one with \"user key del\"");
         }
         Await.everywhere(with.cluster(), with.access().keys(name, keys));
         return new Done(told);
@@ -155,16 +155,16 @@ public final class SshCommands implements Capability {
         return one.split(" ")[1].equals(other.split(" ")[1]);
     }
 
-    /** Options before the key, such as {@code command=}, would not be kept here, and so are refused. */
+    /** Parses a public key. Options such as {@code command=} are rejected because they would not be enforced. */
     private static Key key(String line) throws ConsoleException {
         if (line.contains("PRIVATE KEY")) {
             throw new ConsoleException(
-                    "this is a private key, which nobody else should have; name the file that ends with .pub");
+                    "this is a private key, which must stay secret; use the file that ends with .pub");
         }
         try {
             AuthorizedKeyEntry entry = AuthorizedKeyEntry.parseAuthorizedKeyEntry(line.strip());
             if (entry == null || !entry.getLoginOptions().isEmpty()) {
-                throw new ConsoleException("leave out what stands before the key: options do not count here");
+                throw new ConsoleException("key options are not supported; remove everything before the key type");
             }
             String comment = entry.getComment() == null ? "" : entry.getComment();
             return new Key(
@@ -175,7 +175,8 @@ public final class SshCommands implements Capability {
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unusable) {
             throw new ConsoleException(
                     "\"" + line.strip().split(" ")[0]
-                            + " …\" is no public key of SSH; one is in a line as \"ssh-ed25519 AAAA… name\", in a file that ends with .pub",
+                            + " …\" is not an SSH public key; expected a line such as \"ssh-ed25519 AAAA… name\" "
+                            + "from a file that ends with .pub",
                     unusable);
         }
     }
@@ -203,6 +204,6 @@ public final class SshCommands implements Capability {
                     name + " has no key " + wanted + "; \"user key list " + name + "\" shows its keys");
         }
         Await.everywhere(with.cluster(), with.access().keys(name, left));
-        return Done.of("the key " + wanted + " lets " + name + " in no longer");
+        return Done.of("removed the key " + wanted + " from " + name + "'s account");
     }
 }

@@ -28,13 +28,13 @@ import org.apache.sshd.sftp.SftpModuleProperties;
 import org.apache.sshd.sftp.server.SftpSubsystemFactory;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** The server while its port is open: what clients may ask it for, and nothing else. */
+/** The running SSH server. It offers only a shell, command execution and SFTP. */
 final class SshDoor implements AutoCloseable {
-    /** Passwords and keys that one connection may try. */
+    /** The maximum number of authentication attempts per connection. */
     private static final int TRIES = 10;
 
     private static final Duration LOGIN = Duration.ofSeconds(60);
-    /** Long enough to look something up, short enough for a screen that somebody left. */
+    /** The idle timeout, which allows for a pause but closes an abandoned session. */
     static final Duration IDLE = Duration.ofMinutes(30);
 
     private static final int CHANNELS = 8;
@@ -50,7 +50,7 @@ final class SshDoor implements AutoCloseable {
         this.guests = guests;
     }
 
-    /** What it works with. */
+    /** The dependencies of the server. */
     record Parts(HostKey key, SshLogins logins, LoginWatch journal, Shell.Parts shell, ExecutorService threads) {}
 
     static SshDoor open(List<InetAddress> addresses, int port, Parts with) throws IOException {
@@ -63,7 +63,7 @@ final class SshDoor implements AutoCloseable {
         server.setPasswordAuthenticator(with.logins());
         server.setPublickeyAuthenticator(with.logins());
         server.setUserAuthFactories(List.of(UserAuthPublicKeyFactory.INSTANCE, UserAuthPasswordFactory.INSTANCE));
-        // No forwarding of ports, agents or screens: channels of sessions are the only ones there are.
+        // Only session channels are allowed, so there is no port, agent or X11 forwarding.
         server.setChannelFactories(List.of(SessionChannel.FACTORY));
         server.setForwardingFilter(RejectAllForwardingFilter.INSTANCE);
         server.setGlobalRequestHandlers(List.of(KeepAliveHandler.INSTANCE, NoMoreSessionsHandler.INSTANCE));
@@ -103,7 +103,7 @@ final class SshDoor implements AutoCloseable {
         return sftp.build();
     }
 
-    /** Ends the connections of those who may not be here any longer. */
+    /** Disconnects accounts that have lost SSH access. */
     void keepOnly(SshCallers callers) {
         guests.keepOnly(callers);
     }

@@ -19,14 +19,14 @@ import org.trestle.xmpp.stream.StreamCounters.Event;
 final class SshGuests implements SessionListener {
     private static final Logger log = LoggerFactory.getLogger(SshGuests.class);
 
-    /** Connections at once; those of strangers, and of one address among them, are fewer. */
+    /** The connection limits: in total, unauthenticated, and unauthenticated per address. */
     static final int MOST = 64;
 
     static final int MOST_STRANGERS = 32;
     static final int MOST_STRANGERS_OF_ADDRESS = 8;
 
     private final LoginWatch journal;
-    /** The oldest first. */
+    /** All connections, oldest first. */
     private final Queue<Session> all = new ConcurrentLinkedQueue<>();
 
     SshGuests(LoginWatch journal) {
@@ -70,11 +70,11 @@ final class SshGuests implements SessionListener {
         all.remove(session);
     }
 
-    /** Ends the connections of those who may not be here any longer. */
+    /** Disconnects accounts that have lost SSH access. */
     void keepOnly(SshCallers callers) {
         for (Session session : all) {
             if (session.isAuthenticated() && callers.find(session.getUsername()) == null) {
-                end(session, "this account may not log in any longer");
+                end(session, "this account no longer has SSH access");
             }
         }
     }

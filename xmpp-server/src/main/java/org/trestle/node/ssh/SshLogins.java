@@ -26,8 +26,8 @@ import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.xmpp.stream.LoginWatch;
 
 /**
- * Who is let in over SSH. Passwords are checked with the mechanism PLAIN, as streams and pages do: so they share its threads, its
- * limits and its journal.
+ * Authenticates SSH clients. Passwords are verified through SASL PLAIN, which shares its threads, rate limits and login
+ * journal with XMPP streams and HTTP.
  */
 final class SshLogins implements PasswordAuthenticator, PublickeyAuthenticator {
     private static final Logger log = LoggerFactory.getLogger(SshLogins.class);
@@ -46,7 +46,7 @@ final class SshLogins implements PasswordAuthenticator, PublickeyAuthenticator {
     public boolean authenticate(String name, String password, ServerSession session) {
         InetSocketAddress peer = peer(session);
         if (name.indexOf('@') >= 0) {
-            journal.refused(peer, name, "no-account", "only accounts without XMPP (user list) log in with SSH");
+            journal.refused(peer, name, "no-account", "only operator accounts (user list) can log in with SSH");
             return false;
         }
         SaslChannel channel = new SaslChannel(true, false, ChannelBindings.NONE, List.of(), peer.getAddress());
@@ -58,7 +58,7 @@ final class SshLogins implements PasswordAuthenticator, PublickeyAuthenticator {
         exchange.respond(("\0" + name + "\0" + password).getBytes(StandardCharsets.UTF_8))
                 .thenAccept(step -> later.setAuthed(admits(step, session)))
                 .exceptionally(gone -> {
-                    log.debug("ssh: {} left while the password was checked", peer, gone);
+                    log.debug("ssh: {} disconnected during password verification", peer, gone);
                     return null;
                 });
         throw later;
@@ -87,7 +87,7 @@ final class SshLogins implements PasswordAuthenticator, PublickeyAuthenticator {
         return true;
     }
 
-    /** Also asked whether a key would do, before the client proves that it has it. */
+    /** The library also calls this to test whether a key is acceptable, before the client proves possession of it. */
     @Override
     public boolean authenticate(String name, PublicKey key, ServerSession session) {
         Operator operator = callers.find(name);
@@ -100,7 +100,7 @@ final class SshLogins implements PasswordAuthenticator, PublickeyAuthenticator {
         try {
             return PublicKeyEntry.parsePublicKeyEntry(line).resolvePublicKey(null, null, null);
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unknown) {
-            return null; // a kind of key that this version does not know
+            return null; // This version does not support the key type.
         }
     }
 

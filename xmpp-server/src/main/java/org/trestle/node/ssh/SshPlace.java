@@ -4,15 +4,15 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.ConsoleException;
 
-/** Where this node serves SSH, and by what clients know it. Any thread. */
+/** The SSH port, its state and the host key of this node. Thread-safe. */
 public final class SshPlace {
     static {
-        // Before anything of the SSH library is there: it uses Bouncy Castle, which is to be no provider for the rest
-        // of the node.
+        // This must run before the SSH library loads, which would otherwise register Bouncy Castle as a provider for
+        // the whole process.
         System.setProperty("org.apache.sshd.security.provider.BC.useNamed", "false");
     }
 
-    static final String NOBODY = "closed: no account may log in there";
+    static final String NOBODY = "closed: no account has SSH access";
 
     private final int port;
     private final Path data;
@@ -20,7 +20,7 @@ public final class SshPlace {
     private @Nullable HostKey key;
     private volatile String state;
 
-    /** @param data the node's data directory, which has the key */
+    /** @param data the node's data directory, which contains the host key */
     public SshPlace(SshConfig config, Path data) {
         this.port = config.port();
         this.data = data;
@@ -31,7 +31,7 @@ public final class SshPlace {
         return port;
     }
 
-    /** The node's key; made when there is none. */
+    /** Returns the host key, generating it if it does not exist. */
     HostKey key() throws ConsoleException {
         synchronized (lock) {
             if (key == null) {
@@ -41,7 +41,7 @@ public final class SshPlace {
         }
     }
 
-    /** Whether the port is open, and if not, why. */
+    /** Returns whether the port is open or, if it is closed, the reason. */
     String state() {
         return state;
     }

@@ -13,8 +13,8 @@ import org.apache.sshd.server.command.Command;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What runs at our end of one channel: its streams, and a thread that may block while it lasts. */
-@SuppressWarnings("NullAway.Init") // the server sets the streams before it starts a command
+/** The server side of one SSH channel: its streams and a dedicated thread, which may block. */
+@SuppressWarnings("NullAway.Init") // The server sets the streams before it starts a command.
 abstract class SshProgram implements Command {
     private static final Logger log = LoggerFactory.getLogger(SshProgram.class);
 
@@ -24,12 +24,12 @@ abstract class SshProgram implements Command {
     private OutputStream err;
     private ExitCallback exit;
 
-    /** @param threads refuses a task when all are busy */
+    /** @param threads rejects a task when all threads are busy */
     SshProgram(Executor threads) {
         this.threads = threads;
     }
 
-    /** Does all of it; the exit code. {@link IOException}: the client is gone. */
+    /** Runs the program and returns its exit code. An {@link IOException} means that the client has disconnected. */
     abstract int run(ChannelSession channel, Environment environment) throws IOException;
 
     final InputStream in() {
@@ -49,7 +49,7 @@ abstract class SshProgram implements Command {
         try {
             threads.execute(() -> exit.onExit(orGone(channel, environment)));
         } catch (RejectedExecutionException full) {
-            err.write("FAILURE: many commands are running on this node already; try again in a moment\r\n"
+            err.write("FAILURE: too many commands are running on this node; try again in a moment\r\n"
                     .getBytes(StandardCharsets.UTF_8));
             err.flush();
             exit.onExit(1);
@@ -60,9 +60,9 @@ abstract class SshProgram implements Command {
         try {
             return run(channel, environment);
         } catch (IOException gone) {
-            log.debug("ssh: the operator left before the command ended: {}", gone.getMessage());
+            log.debug("ssh: the operator disconnected before the command ended: {}", gone.getMessage());
         } catch (RuntimeException ours) {
-            // The last resort of this thread: the conversation ends, the console goes on.
+            // An internal error ends this channel but not the SSH server.
             log.error("ssh: a command failed unexpectedly", ours);
         }
         return 1;

@@ -31,12 +31,12 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.stream.LoginWatch;
 
 /**
- * The console over SSH. Its port is open as long as there is an account that may log in there; before the first one nothing of
- * the SSH library is loaded.
+ * Provides the console over SSH. The port is open only while at least one account has SSH access, and the SSH library
+ * is not loaded until then.
  */
 public final class SshService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
-    /** Prompts and commands at once. */
+    /** The maximum number of concurrent shells and commands. */
     private static final int MOST = 48;
 
     private static final long IDLE_SECONDS = 60;
@@ -46,17 +46,17 @@ public final class SshService implements Capability {
     private final SshPlace place;
     private final SshCallers callers;
     private final ExecutorService threads = threads();
-    /** Opening and closing a port may block. */
+    /** Opens and closes the port, which may block. */
     private final ExecutorService porter = Executors.newSingleThreadExecutor(SshService::daemon);
 
     private @Nullable SshDoor door;
     private final List<Subscription> changes = new ArrayList<>();
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param place what {@code user ssh} tells of this node
-     * @param mechanisms those of port 5222, whose limits count here, too
+     * @param place the state that {@code user ssh} shows
+     * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
      */
     public record Parts(
             NodeConfig config,
@@ -112,12 +112,11 @@ public final class SshService implements Capability {
         }
     }
 
-    /** Opens the port for the first account, closes it after the last one. */
+    /** Opens the port when the first account gains SSH access, and closes it when the last one loses it. */
     private void look() {
         boolean wanted = callers.any();
         if (!wanted && !parts.cluster().serving()) {
-            return; // On its way into a cluster a node has forgotten everybody, and does not know yet whom that one
-            // has.
+            return; // A joining node has not received the cluster's accounts yet.
         }
         if (!wanted) {
             monitor.succeeded();
@@ -129,7 +128,7 @@ public final class SshService implements Capability {
             open();
         } else if (!wanted && door != null) {
             shut();
-            log.info("SSH is closed: no account may log in there any longer");
+            log.info("closed the SSH port: no account has SSH access");
         }
     }
 
@@ -152,7 +151,7 @@ public final class SshService implements Capability {
                     place.key().fingerprint());
         } catch (IOException | ConsoleException unusable) {
             place.tell("closed: " + unusable.getMessage() + "; set trestle.listen.ssh to a free port");
-            log.warn("SSH is not served: port {} cannot be used: {}", place.port(), unusable.getMessage());
+            log.warn("SSH is not available: port {} cannot be used: {}", place.port(), unusable.getMessage());
             monitor.failed(unusable);
         }
     }
@@ -177,7 +176,7 @@ public final class SshService implements Capability {
         porter.shutdown();
         try {
             if (!porter.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("ssh: the port does not close");
+                log.warn("ssh: timed out while closing the port");
             }
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();

@@ -14,7 +14,7 @@ import org.trestle.node.pki.KeptFiles;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
-/** Runs lines as people type them, at the prompt or behind {@code ssh admin@node}. */
+/** Parses and runs a command line from the prompt or from an SSH exec request. */
 record TypedLines(Commands commands, FileArea files) {
     static final Parser PARSER = new DefaultParser();
 
@@ -23,7 +23,7 @@ record TypedLines(Commands commands, FileArea files) {
         return parsed.words().stream().filter(word -> !word.isEmpty()).toList();
     }
 
-    /** Its exit code. */
+    /** Runs the line and returns its exit code. */
     int run(String line, Operator caller, Terminal terminal) throws IOException {
         List<String> words = new ArrayList<>(words(line));
         if (words.size() > 1 && words.get(0).equals("trestle")) {

@@ -12,9 +12,9 @@ import java.nio.file.StandardOpenOption;
 import org.trestle.node.pki.FileArea;
 import org.trestle.node.pki.PkiException;
 
-/** A file on its way into the file area. It lies beside the others until it is whole, and is forgotten when it never is. */
+/** An upload to the file area. It is written to a temporary file, which is deleted if the upload is not completed. */
 final class Upload implements SeekableByteChannel {
-    /** As on the node's own console. */
+    /** The maximum file size, the same as on the local console. */
     private static final int MOST_BYTES = 16 << 20;
 
     private static final int MOST_FILES = 200;
@@ -26,7 +26,8 @@ final class Upload implements SeekableByteChannel {
 
     Upload(FileArea files, String name) throws IOException, PkiException {
         if (!files.has(name) && files.list().size() >= MOST_FILES) {
-            throw new AccessDeniedException(name, null, "there are " + MOST_FILES + " files; remove some first");
+            throw new AccessDeniedException(
+                    name, null, "the limit of " + MOST_FILES + " files is reached; remove some first");
         }
         this.files = files;
         this.name = name;
@@ -34,7 +35,7 @@ final class Upload implements SeekableByteChannel {
         this.channel = FileChannel.open(aside, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    /** All of it has come. */
+    /** Moves the completed upload into place. */
     void keep() throws IOException {
         channel.force(true);
         files.keep(aside, name);
@@ -43,7 +44,7 @@ final class Upload implements SeekableByteChannel {
     @Override
     public int write(ByteBuffer source) throws IOException {
         if (channel.position() + source.remaining() > MOST_BYTES) {
-            throw new FileSystemException(name, null, "a file has at most 16 MiB here");
+            throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }
         return channel.write(source);
     }

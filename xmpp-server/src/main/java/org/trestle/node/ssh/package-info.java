@@ -1,6 +1,6 @@
 /**
- * The console over SSH, for accounts without XMPP: the server and who is let in, commands that a client sends along, the prompt with
- * its help, and the file area over SFTP. What a command is and does, {@code console} knows.
+ * The console over SSH, for operator accounts: the server, authentication, command execution, the interactive prompt,
+ * and SFTP access to the file area. The commands themselves are defined through the {@code console} package.
  */
 @NullMarked
 package org.trestle.node.ssh;

@@ -11,18 +11,20 @@ import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
-/** The file: an index that says what is wrong and where to read on, then the texts. */
+/**
+ * Writes the ZIP archive of a support bundle: an index with the diagnosis and the list of files, followed by the files.
+ */
 final class Bundle {
     private static final int BUFFER = 64 << 10;
 
     private Bundle() {}
 
     /**
-     * What the index begins with.
+     * The header of the index.
      *
-     * @param nodes those that answered
-     * @param silent those that did not
-     * @param verdict what the doctor says
+     * @param nodes the nodes that responded
+     * @param silent the nodes that did not respond
+     * @param verdict the output of {@code xmpp doctor}
      */
     record Cover(Instant made, List<String> nodes, List<String> silent, String verdict) {
         String text(Map<String, String> texts) {
@@ -33,9 +35,10 @@ final class Bundle {
                     .append(silent.isEmpty() ? "nobody" : String.join(", ", silent))
                     .append("\n\n")
                     .append(verdict)
+                    .append("\nNODE/log.txt has each node's latest log lines, and NODE/options.txt its "
+                            + "non-default options.\n")
                     .append(
-                            "\nNODE/log.txt has the last lines of each log, NODE/options.txt what differs from the defaults,\n")
-                    .append("cluster/ what all nodes together say. [secret] stands where a secret was.\n\n");
+                            "cluster/ has the output of cluster-wide commands. Secrets are replaced with [secret].\n\n");
             texts.forEach((name, content) -> text.append(name)
                     .append("  ")
                     .append(content.lines().count())

@@ -19,17 +19,17 @@ import org.trestle.node.doctor.Machine;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.settings.NodeState;
 
-/** What only this node can say of itself, and no command says. Any thread; takes no time. */
+/** Collects the information about this node that no command shows. Thread-safe and non-blocking. */
 public final class Facts {
     private static final String VERSION = Facts.class.getPackage().getImplementationVersion();
 
     private final Parts parts;
 
     /**
-     * Where it is known from.
+     * The sources of the information.
      *
-     * @param options those of the configuration that differ from the default, without secrets
-     * @param shown the certificates that clients see, by their use
+     * @param options the options that differ from their defaults, without secrets
+     * @param shown the certificates presented to clients, by service
      */
     public record Parts(
             Map<String, String> options,
@@ -42,7 +42,7 @@ public final class Facts {
         this.parts = parts;
     }
 
-    /** Texts by names of files. */
+    /** Returns the content of each file by its name. */
     Map<String, String> now() {
         Map<String, String> texts = new LinkedHashMap<>();
         texts.put("machine.txt", machine());
@@ -95,7 +95,7 @@ public final class Facts {
 
     private static String certificates(String use, ServerIdentity identity) {
         List<X509Certificate> chain = identity.chain();
-        StringBuilder text = new StringBuilder(use + " shows " + identity.certificateFile() + " for "
+        StringBuilder text = new StringBuilder(use + " presents " + identity.certificateFile() + " for "
                 + String.join(", ", HostNames.of(identity.certificate())) + "\n");
         for (X509Certificate certificate : chain) {
             text.append("  ")

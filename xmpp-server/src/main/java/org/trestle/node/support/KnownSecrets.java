@@ -13,7 +13,10 @@ import org.trestle.node.turn.other.OtherRelays;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 
-/** All secrets that are kept in a readable form, because they are shown or computed with; of passwords of people there are only keys. */
+/**
+ * Supplies all secrets that are stored in plaintext because they must be displayed or used in computations. User
+ * passwords are stored only as derived keys.
+ */
 public record KnownSecrets(
         CallBridges callBridges,
         TurnTables turn,
@@ -38,7 +41,7 @@ public record KnownSecrets(
             });
         }
         if (webhook != null) {
-            secrets.add(webhook.url().toString()); // whoever knows it may use it
+            secrets.add(webhook.url().toString()); // The URL itself grants access.
         }
         return secrets;
     }

@@ -7,9 +7,9 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
 
-/** Types a command, and keeps what it says. */
+/** Runs a command and captures its output. */
 final class Listener implements Terminal {
-    /** Nobody reads more of one answer. */
+    /** The maximum number of characters captured per command. */
     private static final int MOST = 1 << 20;
 
     private final StringBuilder said = new StringBuilder();
@@ -21,7 +21,7 @@ final class Listener implements Terminal {
         try {
             commands.run(new Invocation("trestle", List.of(words.split(" "))), listener);
         } catch (IOException impossible) {
-            listener.err("it ended early: " + impossible.getMessage() + "\n");
+            listener.err("the command was aborted: " + impossible.getMessage() + "\n");
         }
         return "$ " + words + "\n" + listener.said;
     }
@@ -42,11 +42,11 @@ final class Listener implements Terminal {
 
     @Override
     public byte[] file(String name) throws ConsoleException {
-        throw new ConsoleException("there is no file here");
+        throw new ConsoleException("files are not available in a support bundle");
     }
 
     @Override
     public String secret(String prompt) throws ConsoleException {
-        throw new ConsoleException("there is nobody to ask");
+        throw new ConsoleException("cannot prompt while creating a support bundle");
     }
 }

@@ -11,11 +11,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Takes secrets out of a text, whoever wrote them there: those that the cluster knows, in each form in which a program writes them; and
- * whatever looks like a key, a token or a password.
+ * Removes secrets from a text. It replaces the cluster's known secrets in plain, Base64 and hexadecimal form, and
+ * anything that looks like a key, a token or a password.
  */
 final class Redaction {
-    /** A shorter one would take half of all words with it. */
+    /** Shorter secrets are not replaced, because they would match many ordinary words. */
     private static final int SHORTEST = 4;
 
     private static final String GONE = "[secret]";
@@ -23,7 +23,7 @@ final class Redaction {
     private static final Pattern PRIVATE_KEY = Pattern.compile(
             "-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(-----END [A-Z ]*PRIVATE KEY-----|\\z)", Pattern.DOTALL);
 
-    /** An invitation into the cluster. */
+    /** Matches a token for joining the cluster. */
     private static final Pattern TOKEN = Pattern.compile("trestle-[a-z2-7]{30,}");
 
     private static final Pattern HEADER =
@@ -31,12 +31,12 @@ final class Redaction {
     private static final Pattern NAMED = Pattern.compile(
             "(?i)\\b(password|passwd|passphrase|shared[ _-]?secret|secret|token|api[ _-]?key)(\"?\\s*[:=]\\s*)(\"[^\"]*\"|[^\\s,;\"]+)");
 
-    /** As in {@code https://name:password@host}. */
+    /** Matches the password in a URL such as {@code https://name:password@host}. */
     private static final Pattern IN_ADDRESS = Pattern.compile("(://[^/\\s:@]*:)[^/\\s@]+(?=@)");
 
     private final List<String> known;
 
-    /** @param secrets all that the cluster keeps in a readable form */
+    /** @param secrets the secrets that the cluster stores in plaintext */
     Redaction(Iterable<String> secrets) {
         Set<String> forms = new LinkedHashSet<>();
         for (String secret : secrets) {

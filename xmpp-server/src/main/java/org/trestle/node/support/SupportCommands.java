@@ -29,8 +29,9 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.watch.Watch;
 
 /**
- * {@code support bundle}: all that a stranger needs to name a fault. Every command that only looks is asked, so what is added later is
- * in it, too; commands that show secrets are none of these, and {@link Redaction} sees every text in the end.
+ * The {@code support bundle} command, which collects the information needed to diagnose a fault remotely. It runs every
+ * read-only command, so new commands are included automatically. Commands that show secrets are not read-only, and all
+ * text also passes through {@link Redaction}.
  */
 public final class SupportCommands implements Capability {
     private static final String SUBJECT = "support";
@@ -38,10 +39,10 @@ public final class SupportCommands implements Capability {
     private static final String FORCE = "--force";
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** Call bridges whose way is walked. */
+    /** The maximum number of call bridges whose connection is probed. */
     private static final int MOST_PROBES = 3;
 
-    /** What each node answers for itself. */
+    /** The commands that are run on each node separately. */
     private static final List<String> OF_ONE_NODE = List.of(
             "xmpp",
             "xmpp cluster status",
@@ -58,10 +59,10 @@ public final class SupportCommands implements Capability {
     private final Parts parts;
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param secrets all that the cluster keeps in a readable form
-     * @param executor answers other nodes
+     * @param secrets supplies the secrets that the cluster stores in plaintext
+     * @param executor handles requests from other nodes
      */
     public record Parts(
             Everyone everyone,
@@ -72,7 +73,7 @@ public final class SupportCommands implements Capability {
             Executor executor,
             InstantSource clock) {}
 
-    /** @param commands those that are asked */
+    /** @param commands the commands whose output is collected */
     public SupportCommands(Commands commands, Parts parts) {
         this.commands = commands;
         this.parts = parts;
@@ -97,13 +98,13 @@ public final class SupportCommands implements Capability {
                 SupportCommands::bundle));
     }
 
-    /** From now on this node answers the others. */
+    /** Registers the handler for requests from other nodes. */
     @Override
     public void begin() {
         parts.everyone().answer(SUBJECT, question -> CompletableFuture.supplyAsync(this::ofThisNode, parts.executor()));
     }
 
-    /** Redacted here, too: what leaves a node has no secret. */
+    /** Collects this node's files. They are redacted here as well, so that no secret leaves the node. */
     private List<List<String>> ofThisNode() {
         Redaction redaction = new Redaction(parts.secrets().get());
         Map<String, String> texts = new LinkedHashMap<>(parts.facts().now());
@@ -121,16 +122,16 @@ public final class SupportCommands implements Capability {
         String given = request.argumentOrNull(0);
         String name = given == null ? "support-" + TIME.format(parts.clock().instant()) : given;
         NewFile file = request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
-        request.progress("asking all nodes");
+        request.progress("querying all nodes");
         Everyone.Answers answers = Await.done(parts.everyone().ask(SUBJECT), PATIENCE);
         if (!answers.silent().isEmpty()) {
-            // A busy node is slow at the first time, when it has never been asked this before.
+            // Retry once, because a busy node is slow the first time that it handles this request.
             answers = Await.done(parts.everyone().ask(SUBJECT), PATIENCE);
         }
         Map<String, String> texts = new LinkedHashMap<>();
         answers.rows().forEach((node, rows) -> rows.forEach(row -> texts.put(node + "/" + row.get(0), row.get(1))));
         Await.done(parts.watch().logs(), PATIENCE).forEach((node, rows) -> texts.put(node + "/log.txt", log(rows)));
-        request.progress("looking at the cluster; this takes some seconds");
+        request.progress("checking the cluster; this takes a few seconds");
         ofTheCluster().forEach(words -> texts.put("cluster/" + file(words), Listener.type(commands, words)));
         Bundle.write(
                 file,
@@ -143,12 +144,13 @@ public final class SupportCommands implements Capability {
                 new Redaction(parts.secrets().get()));
         String place = file.finish();
         List<String> lines = new ArrayList<>();
-        lines.add(Saved.name(place) + " tells of "
-                + String.join(", ", answers.rows().keySet()) + "; begin with index.txt in it");
+        lines.add(Saved.name(place) + " covers "
+                + String.join(", ", answers.rows().keySet()) + "; start with its index.txt");
         if (!answers.silent().isEmpty()) {
-            lines.add("it has nothing of " + String.join(", ", answers.silent()) + ", which did not answer");
+            lines.add("it has no data from " + String.join(", ", answers.silent()) + ", which did not respond");
         }
-        lines.add("there is no password, secret or private key in it, but there are addresses of people and machines");
+        lines.add("it contains no passwords, secrets or private keys, but it does contain addresses of "
+                + "users and hosts");
         return new Saved(lines, place);
     }
 
@@ -158,15 +160,15 @@ public final class SupportCommands implements Capability {
         return text.toString();
     }
 
-    /** All that can be asked without knowing what is there, and what each call bridge meets on its way. */
+    /** Returns the read-only commands that need no arguments, and a probe for the first few call bridges. */
     private List<String> ofTheCluster() {
         List<String> asked = new ArrayList<>(commands.verbs().stream()
                 .filter(verb -> verb.right() == Verb.Right.LOOK
                         && verb.usage().arguments().stream().noneMatch(Usage.Parameter::required))
                 .map(Verb::words)
                 .filter(words -> !Set.copyOf(OF_ONE_NODE).contains(words))
-                .filter(words -> !words.startsWith("syslog ")) // the log of each node is there already
-                .filter(words -> !words.equals("probe turn")) // another name of "turn probe"
+                .filter(words -> !words.startsWith("syslog ")) // Each node's log is already included.
+                .filter(words -> !words.equals("probe turn")) // This is an alias of "turn probe".
                 .toList());
         parts.callBridges().list().stream()
                 .limit(MOST_PROBES)

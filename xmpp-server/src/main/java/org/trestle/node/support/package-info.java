@@ -1,4 +1,4 @@
-/** What all nodes know of themselves in one file, for somebody who was not there; without a secret. */
+/** The support bundle: diagnostic information from all nodes in one file, with secrets removed. */
 @NullMarked
 package org.trestle.node.support;
 

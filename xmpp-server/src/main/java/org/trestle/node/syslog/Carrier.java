@@ -14,15 +14,16 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.node.settings.SyslogState.Server;
 
 /**
- * Carries lines to one server, on a thread of its own. Whoever logs never waits for it: what finds no place is counted, and lost.
- * While the server cannot be reached it is tried again, and the log says nothing of that until it is back.
+ * Forwards log lines to one syslog server on a dedicated thread. Logging never blocks: lines that do not fit in the
+ * queue are counted and dropped. While the server is unreachable, the sender retries, and logs the outage only after it
+ * ends.
  */
 final class Carrier implements AutoCloseable {
     static final int WAITING = 1000;
 
     private static final Logger log = LoggerFactory.getLogger(Carrier.class);
     private static final long MOST_SECONDS = 30;
-    /** For the last words of a node that stops. */
+    /** How long a stopping node waits for its last lines to be sent. */
     private static final Duration LAST = Duration.ofSeconds(2);
 
     private final Server server;
@@ -45,14 +46,14 @@ final class Carrier implements AutoCloseable {
         return server;
     }
 
-    /** Any thread; never waits. */
+    /** Queues a line. Thread-safe and non-blocking. */
     void take(byte[] line) {
         if (!waiting.offer(line)) {
             lost.incrementAndGet();
         }
     }
 
-    /** Why the server cannot be reached; null while it can, as far as is known. */
+    /** Returns why the server is unreachable, or null if no failure is known. */
     @Nullable
     String trouble() {
         return trouble;
@@ -87,7 +88,7 @@ final class Carrier implements AutoCloseable {
                 send(line);
                 if (trouble != null) {
                     trouble = null;
-                    log.info("the syslog server {} takes lines again; lines lost: {}", server, lost.getAndSet(0));
+                    log.info("the syslog server {} is reachable again; lines lost: {}", server, lost.getAndSet(0));
                 }
                 return;
             } catch (IOException failed) {
@@ -119,7 +120,7 @@ final class Carrier implements AutoCloseable {
         }
     }
 
-    /** Blocks for a moment, until what waits is sent. */
+    /** Blocks briefly to send the queued lines. */
     @Override
     public void close() {
         ending = true;

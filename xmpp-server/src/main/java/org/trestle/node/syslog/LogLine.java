@@ -7,9 +7,9 @@ import java.util.Locale;
 import org.trestle.turn.journal.Printable;
 
 /**
- * One line of the log; nothing that strangers wrote into it can begin another one.
+ * One log line. Control characters are replaced, so that untrusted input cannot forge another line.
  *
- * @param source the class that says it, without its package
+ * @param source the simple name of the logging class
  */
 record LogLine(Instant at, String level, String source, String message) {
     private static final int LONGEST = 1000;

@@ -15,12 +15,12 @@ import org.trestle.node.console.TimeWord;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** What this node's log said last: some of it, page by page, or as it comes. */
+/** The commands that search, page through and follow this node's recent log lines. */
 final class LogVerbs {
     private static final int PAGE = 40;
     private static final int USUAL = 10;
     private static final Duration DAY = Duration.ofDays(1);
-    /** For programs, which get all at the end. */
+    /** The default follow duration for scripts, which receive all output at the end. */
     private static final Duration SHORT = Duration.ofSeconds(1);
 
     private static final Duration LOOK = Duration.ofMillis(250);
@@ -32,9 +32,9 @@ final class LogVerbs {
             .with("message", Schema.TEXT, LogLine::message);
 
     private static final Fields<List<LogLine>> LINES =
-            Fields.lines("lines", LINE, LogLine::toString, "no such line since this node started");
+            Fields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
 
-    /** People have read them already. */
+    /** The text form is empty because the lines have already been streamed to the terminal. */
     private static final Fields<List<LogLine>> FOLLOWED = Fields.<List<LogLine>>of()
             .with("lines", Schema.list(LINE), all -> all)
             .said(all -> "");
@@ -81,7 +81,7 @@ final class LogVerbs {
     private List<LogLine> page(Request request) throws ConsoleException {
         String page = request.argumentOrNull(0);
         int most = Syslog.KEPT / PAGE;
-        return last(PAGE, page == null ? 0 : number(page, 1, most, "a page") - 1);
+        return last(PAGE, page == null ? 0 : number(page, 1, most, "a page number") - 1);
     }
 
     static int number(String text, int least, int most, String what) throws ConsoleException {
@@ -122,7 +122,7 @@ final class LogVerbs {
             } else {
                 StringBuilder text = new StringBuilder();
                 news.lines().forEach(line -> text.append(line).append('\n'));
-                request.terminal().live(text.toString()); // also without news: it tells when nobody reads any more
+                request.terminal().live(text.toString()); // Even an empty write detects a disconnect.
             }
             if (System.nanoTime() - end >= 0 || Thread.currentThread().isInterrupted() || seen.size() > Syslog.KEPT) {
                 return seen;

@@ -13,9 +13,9 @@ import org.trestle.node.alarms.Alarms;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 
-/** Keeps the last lines of this node's log, and hands each to the servers that are to have it. Any thread. */
+/** Retains the node's most recent log lines and forwards each line to the configured syslog servers. Thread-safe. */
 public final class Syslog implements Alarms.Source, AutoCloseable {
-    /** Older lines are in the log itself. */
+    /** The number of lines retained in memory. Older lines are only in the log itself. */
     static final int KEPT = 1000;
 
     private final SyslogFormat format;
@@ -30,13 +30,13 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
     };
 
     /**
-     * Some lines.
+     * A range of log lines.
      *
-     * @param next the number of the line that comes after them
+     * @param next the sequence number of the line that follows them
      */
     record Lines(List<LogLine> lines, long next) {}
 
-    /** @param node by which servers know where a line is from */
+    /** @param node the host name to send in syslog messages */
     public Syslog(String node) {
         format = new SyslogFormat(node, ProcessHandle.current().pid());
     }
@@ -50,7 +50,7 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
         send(state);
     }
 
-    /** Lines go to these servers from now on. One change at a time. */
+    /** Sets the servers that receive subsequent lines. Calls must not overlap. */
     void send(SyslogState state) {
         List<Server> wanted = state.enabled() ? state.servers() : List.of();
         List<Carrier> before = carriers;
@@ -84,7 +84,7 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
         }
     }
 
-    /** Those that are kept from number {@code first} on, the latest last. */
+    /** Returns the retained lines from sequence number {@code first} onward, oldest first. */
     Lines since(long first) {
         synchronized (last) {
             long skip = Math.max(0, first - (count - last.size()));
@@ -96,14 +96,14 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
     public List<Alarm> now() {
         return carriers.stream()
                 .filter(carrier -> carrier.trouble() != null)
-                .map(
-                        carrier -> new Alarm(
-                                Alarm.SYSLOG_UNAVAILABLE,
-                                carrier.server().toString(),
-                                "serviceUnavailable",
-                                "this node's log does not reach the syslog server " + carrier.server() + ": "
-                                        + carrier.trouble(),
-                                "see that it listens there and that nothing between refuses it; \"syslog server del\" takes it off the list"))
+                .map(carrier -> new Alarm(
+                        Alarm.SYSLOG_UNAVAILABLE,
+                        carrier.server().toString(),
+                        "serviceUnavailable",
+                        "this node's log does not reach the syslog server " + carrier.server() + ": "
+                                + carrier.trouble(),
+                        "check that the server is listening and that no firewall blocks it, or remove it "
+                                + "with \"syslog server del\""))
                 .toList();
     }
 

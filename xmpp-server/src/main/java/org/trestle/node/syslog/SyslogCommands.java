@@ -24,10 +24,10 @@ import org.trestle.node.settings.SyslogState.Server;
 import org.trestle.node.settings.SyslogState.Transport;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code syslog …}: where this node's log is sent, and what it said last. */
+/** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
 public final class SyslogCommands implements Capability {
 
-    /** @param carrier null while nothing is sent */
+    /** @param carrier null while forwarding is disabled */
     private record Shown(Server server, @Nullable Carrier carrier) {
         private @Nullable String trouble() {
             return carrier == null ? null : carrier.trouble();
@@ -35,9 +35,9 @@ public final class SyslogCommands implements Capability {
 
         private String words() {
             if (carrier == null) {
-                return server + "  gets nothing: sending is disabled";
+                return server + "  forwarding is disabled";
             }
-            return server + "  " + (trouble() == null ? "takes lines" : "cannot be reached: " + trouble())
+            return server + "  " + (trouble() == null ? "reachable" : "cannot be reached: " + trouble())
                     + (carrier.lost() == 0 ? "" : "; lines lost: " + carrier.lost());
         }
     }
@@ -53,8 +53,8 @@ public final class SyslogCommands implements Capability {
                     Schema.NUMBER,
                     shown -> shown.carrier() == null ? null : shown.carrier().lost());
 
-    private static final Fields<List<Shown>> SERVERS =
-            Fields.lines("servers", SERVER, Shown::words, "there is none; type \"syslog server add <host>\"");
+    private static final Fields<List<Shown>> SERVERS = Fields.lines(
+            "servers", SERVER, Shown::words, "no syslog servers; add one with \"syslog server add <host>\"");
 
     private final Syslog syslog;
     private final NodeChanges changes;
@@ -113,14 +113,14 @@ public final class SyslogCommands implements Capability {
         String file = request.argumentOrNull(2);
         Transport transport = transport(request.option("--transport"), file == null ? Transport.TCP : Transport.TLS);
         if (file != null && transport != Transport.TLS) {
-            throw new ConsoleException("a bundle is for --transport tls: nothing else has certificates");
+            throw new ConsoleException("a certificate bundle can be used only with --transport tls");
         }
         String trust = file == null ? null : trust(request.terminal().file(file), file);
         Server server = new Server(host(request.argument(0)), port(request, transport.port()), transport, trust);
         change(state -> state.with(server));
         return changes.now().syslog().enabled()
-                ? Done.of("this node's log goes to " + server + "; \"syslog server list\" shows whether it arrives")
-                : Done.of("this node's log will go to " + server + "; type \"syslog enable\"");
+                ? Done.of("this node's log is sent to " + server + "; check the delivery with \"syslog server list\"")
+                : Done.of("this node's log will be sent to " + server + " after you run \"syslog enable\"");
     }
 
     private static Transport transport(@Nullable String word, Transport usual) throws ConsoleException {
@@ -130,7 +130,7 @@ public final class SyslogCommands implements Capability {
         return Stream.of(Transport.values())
                 .filter(each -> each.word().equals(word.toLowerCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() -> new ConsoleException("\"" + word + "\" is neither tcp, udp nor tls"));
+                .orElseThrow(() -> new ConsoleException("\"" + word + "\" is not a transport; use tcp, udp or tls"));
     }
 
     private static String trust(byte[] file, String name) throws ConsoleException {
@@ -140,16 +140,17 @@ public final class SyslogCommands implements Capability {
                 return pem;
             }
         } catch (GeneralSecurityException unreadable) {
-            throw new ConsoleException(name + " has no certificates in PEM: " + unreadable.getMessage(), unreadable);
+            throw new ConsoleException(name + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);
         }
-        throw new ConsoleException(name + " has no certificates in PEM");
+        throw new ConsoleException(name + " contains no PEM certificates");
     }
 
     private static String host(String text) throws ConsoleException {
         String host = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
         if (!host.matches("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?\\.?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%\\w+)?")) {
-            throw new ConsoleException("\"" + text + "\" is no name or address of a server, such as syslog.example.com;"
-                    + " a port comes after a space");
+            throw new ConsoleException(
+                    "\"" + text + "\" is not a host name or address, such as syslog.example.com; give the port as a "
+                            + "separate argument");
         }
         return host;
     }
@@ -169,13 +170,13 @@ public final class SyslogCommands implements Capability {
                 .toList();
         int port = port(request, there.size() == 1 ? there.get(0).port() : 0);
         if (port == 0 && there.size() > 1) {
-            throw new ConsoleException("there are several at " + host + ": name the port, too");
+            throw new ConsoleException("there are several servers at " + host + "; specify the port");
         }
         if (there.stream().noneMatch(server -> server.port() == port)) {
             throw new ConsoleException(Obstacle.MISSING, "there is no such server; \"syslog server list\" shows them");
         }
         change(state -> state.without(host, port));
-        return Done.of("this node's log goes no longer to " + host + " port " + port);
+        return Done.of("this node's log is no longer sent to " + host + " port " + port);
     }
 
     private Done enable(boolean on) throws ConsoleException {
@@ -184,7 +185,10 @@ public final class SyslogCommands implements Capability {
                     Obstacle.CONFLICT, "there is no server yet; type \"syslog server add <host>\" first");
         }
         change(state -> state.withEnabled(on));
-        return Done.of(on ? "this node's log is sent to its syslog servers" : "this node's log stays here");
+        return Done.of(
+                on
+                        ? "this node's log is sent to its syslog servers"
+                        : "this node's log is no longer sent to syslog servers");
     }
 
     private void change(UnaryOperator<SyslogState> change) throws ConsoleException {

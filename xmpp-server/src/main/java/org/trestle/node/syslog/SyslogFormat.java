@@ -3,11 +3,13 @@ package org.trestle.node.syslog;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Lines as RFC 5424 has them: {@code <30>1 2026-11-21T15:30:00Z xmpp1 trestle 4711 Liveness - serving}. */
+/**
+ * Formats log lines according to RFC 5424: {@code <30>1 2026-11-21T15:30:00Z xmpp1 trestle 4711 Liveness - serving}.
+ */
 final class SyslogFormat {
     private static final int DAEMON = 3 << 3;
 
-    /** What receivers should take at least (section 6.1). */
+    /** The message size in bytes that every receiver should accept (section 6.1). */
     private static final int LONGEST = 2048;
 
     private static final int HOST = 255;
@@ -26,7 +28,7 @@ final class SyslogFormat {
                 + " " + word(line.source(), MESSAGE_ID) + " - " + line.message();
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         int end = Math.min(bytes.length, LONGEST);
-        while (end < bytes.length && (bytes[end] & 0xc0) == 0x80) { // not in the middle of a character
+        while (end < bytes.length && (bytes[end] & 0xc0) == 0x80) { // Do not split a UTF-8 character.
             end--;
         }
         return Arrays.copyOf(bytes, end);
@@ -41,7 +43,7 @@ final class SyslogFormat {
         };
     }
 
-    /** Visible ASCII without spaces; a dash is nothing. */
+    /** Reduces a header field to printable ASCII without spaces. A dash represents an empty value. */
     private static String word(String text, int most) {
         String plain = text.replaceAll("[^!-~]", "");
         return plain.isEmpty() ? "-" : plain.substring(0, Math.min(plain.length(), most));

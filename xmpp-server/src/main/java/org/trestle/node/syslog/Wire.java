@@ -17,15 +17,15 @@ import org.trestle.net.ServerTrust;
 import org.trestle.node.settings.SyslogState.Server;
 import org.trestle.node.settings.SyslogState.Transport;
 
-/** A connection to a syslog server. Blocks. */
+/** A blocking connection to a syslog server. */
 interface Wire extends Closeable {
     int PATIENCE_MILLIS = (int) Duration.ofSeconds(5).toMillis();
-    String CURE =
-            "\"syslog server add <host> [<port>] <bundle>\" with the certificate of that authority makes it known";
+    String CURE = "to trust that certificate authority, pass its certificate to \"syslog server add "
+            + "<host> [<port>] <bundle>\"";
 
     void send(byte[] line) throws IOException;
 
-    /** Fails when the server has gone while nothing was said. */
+    /** Throws if the server closed the connection while it was idle. */
     default void check() throws IOException {}
 
     static Wire open(Server server) throws IOException {
@@ -50,13 +50,13 @@ interface Wire extends Closeable {
                 .getSocketFactory()
                 .createSocket(plain, server.host(), server.port(), true);
         SSLParameters parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // the certificate has to name the server
+        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // Verify the host name.
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;
     }
 
-    /** RFC 5426: a line is a datagram. */
+    /** The UDP transport (RFC 5426), which sends each line as one datagram. */
     final class Datagrams implements Wire {
         private static final int FIRST_MILLIS = 500;
 
@@ -65,10 +65,10 @@ interface Wire extends Closeable {
 
         Datagrams(InetSocketAddress place) throws IOException {
             socket = new DatagramSocket();
-            socket.connect(place); // so that the system tells when nobody listens there
+            socket.connect(place); // Only a connected socket reports ICMP errors.
         }
 
-        /** After the first one it waits for a moment: only then the system has heard that nobody listens. */
+        /** After the first datagram, waits briefly for an ICMP error that shows that the port is closed. */
         @Override
         public void send(byte[] line) throws IOException {
             socket.send(new DatagramPacket(line, line.length));
@@ -89,7 +89,7 @@ interface Wire extends Closeable {
         }
     }
 
-    /** RFC 6587 section 3.4.1, and RFC 5425: the length stands before a line. */
+    /** The TCP and TLS transports (RFC 6587 section 3.4.1, RFC 5425), which prefix each line with its length. */
     final class Stream implements Wire {
         private final Socket socket;
 
@@ -105,7 +105,10 @@ interface Wire extends Closeable {
             socket.getOutputStream().write(frame.toByteArray());
         }
 
-        /** Servers say nothing; but what is written to one that has left is lost without a word. */
+        /**
+         * Reads to detect a closed connection. Servers never send data, and a write to a closed connection is silently
+         * lost.
+         */
         @Override
         public void check() throws IOException {
             socket.setSoTimeout(1);

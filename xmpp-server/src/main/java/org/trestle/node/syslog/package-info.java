@@ -1,4 +1,4 @@
-/** The node's log: what it said last, and sent to syslog servers. */
+/** Retains the node's recent log lines and forwards them to syslog servers. */
 @NullMarked
 package org.trestle.node.syslog;
 

@@ -10,8 +10,9 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 
 /**
- * {@code /health/live}, {@code /health/ready} and {@code /health/member}, for load balancers and orchestrators; open to everybody. The
- * last one is for those that start nodes which find their cluster by themselves: until then nobody is to be sent there.
+ * Serves the unauthenticated health checks {@code /health/live}, {@code /health/ready} and {@code /health/member} for
+ * load balancers and orchestrators. The last one is for nodes that discover their cluster automatically, which must not
+ * receive clients until they have joined it.
  */
 final class Health implements HttpRoute {
     private static final String LIVE = "/health/live";
@@ -24,9 +25,9 @@ final class Health implements HttpRoute {
     private final BooleanSupplier clustered;
 
     /**
-     * @param serving whether this node has a cluster that serves
-     * @param taking whether it takes people
-     * @param clustered whether that cluster is more than a new node's own
+     * @param serving whether this node has a quorum
+     * @param taking whether this node accepts new clients
+     * @param clustered whether this node has formed or joined a cluster
      */
     Health(BooleanSupplier serving, BooleanSupplier taking, BooleanSupplier clustered) {
         this.serving = serving;
@@ -51,11 +52,11 @@ final class Health implements HttpRoute {
 
     private @Nullable String obstacle(boolean asMember) {
         if (!serving.getAsBoolean()) {
-            return "this node hears no majority of its cluster and serves nobody";
+            return "this node has no quorum and refuses connections";
         }
         if (asMember && !clustered.getAsBoolean()) {
-            return "this node is new and in no cluster yet";
+            return "this node has not joined a cluster yet";
         }
-        return taking.getAsBoolean() ? null : "this node is being emptied and takes nobody new";
+        return taking.getAsBoolean() ? null : "this node is draining and refuses new connections";
     }
 }

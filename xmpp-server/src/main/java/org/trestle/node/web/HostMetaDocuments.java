@@ -12,7 +12,10 @@ import org.trestle.xmpp.feature.hostmeta.HostMeta.Link;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Relation;
 import org.trestle.xmpp.stream.WebStreams;
 
-/** {@code /.well-known/host-meta} and its twin in JSON (XEP-0156): clients go on where they have asked. */
+/**
+ * Serves {@code /.well-known/host-meta} in XML and JSON (XEP-0156). The links point to the host that the client
+ * requested.
+ */
 final class HostMetaDocuments implements HttpRoute {
 
     @Override

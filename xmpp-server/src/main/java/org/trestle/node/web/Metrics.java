@@ -13,8 +13,8 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.web.login.Administrators;
 
 /**
- * {@code /metrics}: all meters of the node in Prometheus' text format, for administrators and for those whose address the
- * configuration names.
+ * Serves all metrics of the node at {@code /metrics} in the Prometheus text format. Access is limited to this host, the
+ * configured monitoring networks and administrators.
  */
 final class Metrics implements HttpRoute {
     private static final String TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -42,8 +42,8 @@ final class Metrics implements HttpRoute {
                 : administrators.only(
                         request,
                         Verb.Right.LOOK,
-                        "metrics are for administrators, and for monitors whose address, " + client.getHostAddress()
-                                + ", is in trestle.web.monitors of the node's configuration",
+                        "to read the metrics, log in as an administrator or add your address, "
+                                + client.getHostAddress() + ", to trestle.web.monitors in the node's configuration",
                         caller -> HttpRoute.now(scraped()));
     }
 

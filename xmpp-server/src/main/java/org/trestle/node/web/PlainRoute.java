@@ -10,9 +10,9 @@ import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 
 /**
- * Sends whoever comes without TLS to the port of HTTPS.
+ * Redirects plain HTTP requests to HTTPS.
  *
- * @param port where that is
+ * @param port the HTTPS port
  */
 record PlainRoute(int port) implements HttpRoute {
     private static final int USUAL = 443;
@@ -32,10 +32,10 @@ record PlainRoute(int port) implements HttpRoute {
         String host = request.host().replaceFirst(":\\d+$", "");
         try {
             URI there = new URI("https", null, host, port == USUAL ? -1 : port, request.path(), null, null);
-            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "only HTTPS is spoken here")
+            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
                     .with(HttpHeaderNames.LOCATION, there.toASCIIString()));
         } catch (URISyntaxException odd) {
-            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.BAD_REQUEST, "the address cannot be read"));
+            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.BAD_REQUEST, "the request URL is invalid"));
         }
     }
 }

@@ -5,7 +5,7 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
-/** HTTPS on this node. */
+/** Starts and stops the node's HTTPS server. */
 public final class WebCapability implements Capability {
     private final WebService web;
 

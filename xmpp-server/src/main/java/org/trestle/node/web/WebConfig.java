@@ -7,16 +7,16 @@ import org.trestle.node.config.Options;
 import org.trestle.turn.policy.Network;
 
 /**
- * HTTP's part of the configuration, {@code trestle.web}.
+ * The {@code trestle.web} options.
  *
- * @param proxies who may speak without TLS, and say for whom
- * @param monitors who may read the metrics
- * @param openRelayCheck whether guests may check their network with the relays, too
- * @param origins whose pages may log clients of XMPP in
+ * @param proxies the networks of trusted proxies, which may use plain HTTP and send forwarding headers
+ * @param monitors the networks that may read the metrics
+ * @param openRelayCheck whether the relay check is available without a login
+ * @param origins the origins of web pages that may connect to XMPP
  */
 public record WebConfig(List<Network> proxies, List<Network> monitors, boolean openRelayCheck, List<String> origins) {
     private static final String ORIGINS =
-            "a list of origins, such as [\"https://meet.example.com\"], or [\"*\"] for everybody";
+            "a list of origins, such as [\"https://meet.example.com\"], or [\"*\"] for all origins";
     private static final Pattern ORIGIN = Pattern.compile("\\*|https?://([\\w.-]+|\\[[0-9a-fA-F:.]+])(:\\d{1,5})?");
     private static final String NETWORKS = "a list of networks, such as [\"127.0.0.0/8\", \"10.1.0.0/16\"]";
 
@@ -36,7 +36,7 @@ public record WebConfig(List<Network> proxies, List<Network> monitors, boolean o
 
     private static String origin(String text) {
         if (!ORIGIN.matcher(text).matches()) {
-            throw new IllegalArgumentException("no origin");
+            throw new IllegalArgumentException("invalid origin");
         }
         return text;
     }

@@ -47,7 +47,7 @@ import org.trestle.node.web.pages.RelayAccess;
 import org.trestle.node.xmpp.XmppConfig;
 import org.trestle.node.xmpp.XmppService;
 
-/** HTTPS on this node: on a port of its own, and on the one that it shares with XMPP and the relay. */
+/** The node's HTTPS server. It listens on its own port and on the port that it shares with XMPP and TURN. */
 public final class WebService {
     private static final Logger log = LoggerFactory.getLogger(WebService.class);
 
@@ -62,15 +62,15 @@ public final class WebService {
     private final List<SharedPort> ports = new ArrayList<>();
 
     /**
-     * What it works with.
+     * The dependencies of the server.
      *
-     * @param serving whether the node has a cluster that serves
-     * @param taking whether it takes people; not while it is being emptied
-     * @param commands of the console
-     * @param older what the API of the older product is about
-     * @param join lets guests into calls
-     * @param others where their calls go on when this node is gone
-     * @param challenges answers authorities
+     * @param serving whether the node has a quorum
+     * @param taking whether the node accepts new clients; false while it is draining
+     * @param commands the console commands
+     * @param older the dependencies of the {@code /api/v1} API
+     * @param join admits guests to calls
+     * @param others the nodes to which browsers fail over
+     * @param challenges answers ACME HTTP-01 challenges
      */
     public record Parts(
             NodeConfig config,
@@ -112,7 +112,7 @@ public final class WebService {
         meter(parts.metrics());
     }
 
-    /** All that is served; the first one that knows a path gets the request. */
+    /** Returns all routes. The first route that matches a path handles the request. */
     private static List<HttpRoute> routes(Parts parts, Desk desk) {
         WebConfig web = parts.web();
         XmppConfig.Limits limits = parts.limits();
@@ -146,7 +146,7 @@ public final class WebService {
                     provider -> ServerTls.context(keys, List.of(), provider, HttpServer.ALPN));
         } catch (SSLException unusable) {
             throw new ConsoleException(
-                    "TLS cannot be spoken: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
+                    "cannot initialize TLS: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
         }
     }
 
@@ -168,12 +168,12 @@ public final class WebService {
         }
     }
 
-    /** For a port that others have, too. */
+    /** Returns the HTTP server, for use on the shared port. */
     public HttpServer server() {
         return server;
     }
 
-    /** People can log in and call without it: when its port is taken, the log says so, and the node goes on. */
+    /** Opens the ports. XMPP and TURN work without them, so a port that is in use is only logged as a warning. */
     void open() throws ConsoleException {
         open(server, config.listen().web(), "HTTPS", "trestle.listen.web");
         open(plain, config.listen().http(), "HTTP", "trestle.listen.http");
@@ -198,7 +198,7 @@ public final class WebService {
                 log.info("listening for {} on {} port {}", what, address.getHostAddress(), port);
             } catch (CompletionException taken) {
                 Throwable why = taken.getCause();
-                log.warn("no {} on this node: {}", what, why == null ? taken : why.getMessage());
+                log.warn("{} is not available on this node: {}", what, why == null ? taken : why.getMessage());
             }
         }
     }

@@ -10,11 +10,11 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.xmpp.stream.WebStreams;
 
 /**
- * {@code /http-bind}: clients of XMPP that have no WebSocket (XEP-0124, XEP-0206).
+ * Serves BOSH at {@code /http-bind} (XEP-0124, XEP-0206).
  *
- * @param streams gives null while XMPP does not run
- * @param unauthenticated largest element before the login, in bytes
- * @param stanza largest one after it
+ * @param streams supplies null while the XMPP service is not running
+ * @param unauthenticated the maximum element size before authentication, in bytes
+ * @param stanza the maximum element size after authentication, in bytes
  */
 public record XmppBosh(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) implements HttpRoute {
 
@@ -45,12 +45,13 @@ public record XmppBosh(Supplier<@Nullable WebStreams> streams, int unauthenticat
             return HttpRoute.now(HttpAnswer.of(
                     HttpResponseStatus.OK,
                     "text/plain; charset=utf-8",
-                    "Clients of XMPP post their requests here (XEP-0124).\n"));
+                    "This is the BOSH endpoint for XMPP clients (XEP-0124). Use POST.\n"));
         }
         WebStreams now = streams.get();
         return now == null || now.refuses(request.content())
                 ? HttpRoute.now(HttpAnswer.refusal(
-                        HttpResponseStatus.SERVICE_UNAVAILABLE, "this node takes nobody now; try another one"))
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        "this node is not accepting connections; try another node"))
                 : now.bosh(request.content(), XmppWebSocket.client(request), request.gone())
                         .handle((body, overloaded) -> overloaded == null
                                 ? HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body)

@@ -12,16 +12,16 @@ import org.trestle.xmpp.stream.WebClient;
 import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.stream.WebStreams;
 
-/** {@code /xmpp-websocket}: clients of XMPP in browsers (RFC 7395). */
+/** Serves XMPP over WebSocket at {@code /xmpp-websocket} (RFC 7395). */
 public final class XmppWebSocket implements HttpRoute {
     private final WebSocket socket;
 
     /**
-     * A message may be larger than an element, so that one that is too large is refused in words.
+     * The WebSocket message limit exceeds the element limit, so that an oversized element gets a stream error.
      *
-     * @param streams gives null while XMPP does not run
-     * @param unauthenticated largest element before the login, in bytes
-     * @param stanza largest one after it
+     * @param streams supplies null while the XMPP service is not running
+     * @param unauthenticated the maximum element size before authentication, in bytes
+     * @param stanza the maximum element size after authentication, in bytes
      */
     public XmppWebSocket(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) {
         this.socket = new WebSocket("xmpp", 2 * unauthenticated, 2 * stanza, (request, link) -> {
@@ -49,12 +49,12 @@ public final class XmppWebSocket implements HttpRoute {
         return socket;
     }
 
-    /** Some clients ask now and then whether it is still there. */
+    /** Answers plain requests, which some clients send periodically as a keepalive. */
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
         return HttpRoute.now(HttpAnswer.of(
                 HttpResponseStatus.OK,
                 "text/plain; charset=utf-8",
-                "Clients of XMPP open a WebSocket here (RFC 7395).\n"));
+                "This is the WebSocket endpoint for XMPP clients (RFC 7395).\n"));
     }
 }

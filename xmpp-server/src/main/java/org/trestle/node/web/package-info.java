@@ -1,6 +1,6 @@
 /**
- * The web door of a node: one HTTPS port, and what it serves. A further thing to serve is one more
- * {@link org.trestle.net.http.HttpRoute} in the list of {@link org.trestle.node.web.WebService}.
+ * The node's HTTPS server and its routes. To serve a new path, add an {@link org.trestle.net.http.HttpRoute} to the
+ * list in {@link org.trestle.node.web.WebService}.
  */
 @NullMarked
 package org.trestle.node.web;

@@ -31,7 +31,7 @@ import org.trestle.net.HostNames;
 import org.trestle.node.pki.Authority;
 import org.trestle.node.pki.PemText;
 
-/** An authority on this machine (RFC 8555): it checks signatures and nonces, and looks whether names lead to the nodes. */
+/** A local ACME server (RFC 8555) that verifies signatures and nonces and validates challenges against the nodes. */
 public final class AcmeServer implements AutoCloseable {
     private static final String ERROR = "urn:ietf:params:acme:error:";
 
@@ -44,16 +44,16 @@ public final class AcmeServer implements AutoCloseable {
     private final Map<String, Order> orders = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
 
-    /** How many good nonces it refuses before it takes one. */
+    /** The number of valid nonces to reject before accepting one. */
     public final AtomicInteger badNonces = new AtomicInteger();
 
-    /** Names that it does not sign for, with its sentence. */
+    /** The names to reject, each with its error message. */
     public final Map<String, String> refused = new ConcurrentHashMap<>();
 
-    /** How long certificates are good for from now on. */
+    /** The validity period of subsequently issued certificates. */
     public volatile Duration life = Duration.ofDays(90);
 
-    /** What was asked of it, in order. */
+    /** The requests received, in order. */
     public final List<String> log = new CopyOnWriteArrayList<>();
 
     private static final class Order {
@@ -97,7 +97,7 @@ public final class AcmeServer implements AutoCloseable {
         }
     }
 
-    /** @param ports of nodes, of which it asks another one each time, by the name of the challenge */
+    /** @param ports the nodes' ports for each challenge type, which are contacted in rotation */
     public AcmeServer(int port, Map<String, List<Integer>> ports) throws Exception {
         this.root = Authority.root("Test root");
         this.lower = root.below("Test authority");
@@ -210,7 +210,7 @@ public final class AcmeServer implements AutoCloseable {
                 new JSONBuilder().put("status", "valid").toString());
     }
 
-    /** All accounts are gone, as after a restart without a disk. */
+    /** Deletes all accounts, as if the CA had lost its data. */
     public void forgetAccounts() {
         accounts.clear();
     }
@@ -326,7 +326,7 @@ public final class AcmeServer implements AutoCloseable {
         http.stop(0);
     }
 
-    /** {@code PORT http-01=80,81 tls-alpn-01=443,444}: for trying nodes by hand. */
+    /** Runs the server for manual tests. The arguments are {@code PORT http-01=80,81 tls-alpn-01=443,444}. */
     public static void main(String[] words) throws Exception {
         Map<String, List<Integer>> ports = new HashMap<>();
         for (String word : Arrays.asList(words).subList(1, words.length)) {

@@ -18,7 +18,7 @@ import javax.net.ssl.TrustManager;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.trestle.net.HostNames;
 
-/** Looks as an authority does whether a name leads to a node: by HTTP (RFC 8555 8.3) or in TLS (RFC 8737 3). */
+/** Validates a name as a CA does, with HTTP-01 (RFC 8555 8.3) or TLS-ALPN-01 (RFC 8737 3). */
 final class NameCheck {
     private static final int PATIENCE = 5000;
     private static final String ACME_IDENTIFIER = "1.3.6.1.5.5.7.1.31";

@@ -32,7 +32,7 @@ import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
-/** What each part of a node calls wrong, and how long. */
+/** Tests when each source raises and clears its alarms. */
 @Timeout(180)
 final class AlarmsTest implements Timers {
     private Instant now = Instant.parse("2026-11-21T15:30:00Z");

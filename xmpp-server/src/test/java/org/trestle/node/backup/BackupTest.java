@@ -31,7 +31,7 @@ final class BackupTest {
     private static final String MESSAGES = "of-account.offline";
     private static final String ROSTERS = "of-account.rosters";
 
-    /** As the first version wrote it: every later one opens it. */
+    /** A backup written by the first release, which all later releases must be able to read. */
     private static final Path STORED = Path.of("src/test/resources/released/version-1.bak");
 
     private static final Contents CONTENTS = new Contents(
@@ -116,7 +116,7 @@ final class BackupTest {
         byte[] file = backup();
 
         put("users", "alice@x", "new");
-        delete(MESSAGES, "alice@x/1"); // read since
+        delete(MESSAGES, "alice@x/1"); // Delivered after the backup.
         put(MESSAGES, "alice@x/2", "came since");
         put(ROSTERS, "alice@x", "others");
         delete("users", "bob@x");

@@ -85,13 +85,13 @@ final class SealTest {
                         .key()
                         .getEncoded(),
                 "letters may be composed or not");
-        assertTrue(refusal(file, "another one").contains("another passphrase"));
-        assertTrue(refusal(Arrays.copyOf(file, 30), PASSPHRASE).contains("cut off"));
+        assertTrue(refusal(file, "another one").contains("the passphrase is wrong"));
+        assertTrue(refusal(Arrays.copyOf(file, 30), PASSPHRASE).contains("truncated"));
         byte[] damaged = file.clone();
         damaged[20] ^= 1;
         assertTrue(refusal(damaged, PASSPHRASE).contains("damaged"));
         assertTrue(refusal("PK something else entirely".getBytes(StandardCharsets.US_ASCII), PASSPHRASE)
-                .contains("no backup"));
+                .contains("not a Trestle backup"));
         byte[] newer = file.clone();
         newer["Trestle backup ".length()] = '2';
         assertTrue(refusal(newer, PASSPHRASE).contains("newer version"));
@@ -104,7 +104,7 @@ final class SealTest {
         assertFalse(Versions.isNewer("0.1.9", "1.0.0"));
         assertFalse(Versions.isNewer("development", "0.1.0"));
         assertEquals(
-                "it was written by Trestle 99.0.0, and this is 0.1.0: install that one, or a later one",
+                "it was written by Trestle 99.0.0, and this is 0.1.0; install that version or a later one",
                 assertThrows(UnusableFileException.class, () -> Versions.check("99.0.0", "0.1.0"))
                         .getMessage());
     }

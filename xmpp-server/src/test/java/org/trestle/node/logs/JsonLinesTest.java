@@ -11,7 +11,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A line of the log for programs. */
+/** Tests the JSON log format. */
 final class JsonLinesTest {
     private static String line(String message, @Nullable Throwable failure, Object... values) {
         LoggingEvent event = new LoggingEvent(

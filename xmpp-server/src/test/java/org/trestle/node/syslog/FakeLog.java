@@ -3,7 +3,7 @@ package org.trestle.node.syslog;
 import java.time.Instant;
 import org.trestle.node.settings.NodeChanges;
 
-/** A log that said three things. */
+/** Provides a log with three lines. */
 public final class FakeLog {
     private FakeLog() {}
 

@@ -10,7 +10,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Takes lines as RFC 6587 section 3.4.1 has them, over TCP or TLS. */
+/** A syslog server that receives octet-counted lines (RFC 6587 section 3.4.1) over TCP or TLS. */
 final class SyslogServer implements AutoCloseable {
     private final ServerSocket listener;
     final BlockingQueue<String> lines = new LinkedBlockingQueue<>();

@@ -29,7 +29,7 @@ import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 import org.trestle.node.settings.SyslogState.Transport;
 
-/** The log of a node on its way to servers of this test. */
+/** Tests log forwarding against local syslog servers. */
 @Timeout(60)
 final class SyslogTest {
     private static final Instant AT = Instant.parse("2026-11-21T15:30:00.250Z");

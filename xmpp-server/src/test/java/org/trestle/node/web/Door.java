@@ -22,7 +22,7 @@ import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
-/** Routes behind a real port of this machine, and somebody who asks. */
+/** Serves routes on a real loopback port and provides an HTTP client for them. */
 public final class Door implements AutoCloseable {
     private final EventLoopGroup loops = Transports.group(2, "door");
     private final HttpClient client = HttpClient.newHttpClient();
@@ -50,12 +50,12 @@ public final class Door implements AutoCloseable {
                 .get(10, TimeUnit.SECONDS);
     }
 
-    /** Where it is: {@code http://127.0.0.1:1234}. */
+    /** Returns the base URL, such as {@code http://127.0.0.1:1234}. */
     public String address() {
         return "http://127.0.0.1:" + port.address().getPort();
     }
 
-    /** @param headers names and values in turn */
+    /** @param headers alternating names and values */
     public HttpResponse<String> ask(String method, String target, String body, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(address() + target))
@@ -71,7 +71,7 @@ public final class Door implements AutoCloseable {
         return ask("GET", target, "", headers);
     }
 
-    /** With a form as its body. */
+    /** Posts a form. */
     public HttpResponse<String> post(String target, String form, String... headers)
             throws IOException, InterruptedException {
         String[] all = new String[headers.length + 2];
@@ -81,7 +81,7 @@ public final class Door implements AutoCloseable {
         return ask("POST", target, form, all);
     }
 
-    /** What is answered to these bytes until the connection ends. */
+    /** Sends raw bytes and returns everything received until the connection closes. */
     public String say(String bytes) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port.address().getPort())) {
             socket.setSoTimeout(20_000);
@@ -90,7 +90,7 @@ public final class Door implements AutoCloseable {
         }
     }
 
-    /** Waits until the memory that contents of requests take is as it should be. */
+    /** Waits until the number of buffered request body bytes satisfies the predicate. */
     public void awaitContents(LongPredicate enough) {
         await("bytes of contents", server::contents, enough);
     }

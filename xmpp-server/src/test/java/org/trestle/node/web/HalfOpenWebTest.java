@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.trestle.net.http.HttpLimits;
 
-/** Many connections from several addresses that never come to the end of TLS, or of a request. */
+/** Opens many connections from several addresses that never complete the TLS handshake or the request. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere 127.0.0.2 and its neighbours are not this machine")
 @Timeout(300)
 final class HalfOpenWebTest {
@@ -24,7 +24,7 @@ final class HalfOpenWebTest {
     private static final int ADDRESSES = 9;
     private static final int MOST = 100;
 
-    /** Nothing, the beginning of a ClientHello, and that of a request. */
+    /** The stalled connections send nothing, a partial ClientHello or a partial request. */
     private static final List<String> FIRST_WORDS =
             List.of("", "\u0016\u0003\u0001\u0002\u0000\u0001", "GET / HTTP/1.1\r\nHost: a\r\nX: ");
 
@@ -63,7 +63,7 @@ final class HalfOpenWebTest {
         try {
             socket.close();
         } catch (IOException gone) {
-            return; // the server was first
+            return; // The server closed it first.
         }
     }
 }

@@ -17,7 +17,7 @@ final class HealthTest {
             assertEquals(200, door.get("/health/ready").statusCode());
             HttpResponse<String> alone = door.get("/health/member");
             assertEquals(503, alone.statusCode());
-            assertTrue(alone.body().contains("in no cluster yet"), alone.body());
+            assertTrue(alone.body().contains("has not joined a cluster yet"), alone.body());
 
             clustered = true;
             assertEquals(200, door.get("/health/member").statusCode());
@@ -26,7 +26,7 @@ final class HealthTest {
             assertEquals(503, door.get("/health/member").statusCode());
             serving = false;
             HttpResponse<String> lost = door.get("/health/member");
-            assertTrue(lost.body().contains("hears no majority"), lost.body());
+            assertTrue(lost.body().contains("has no quorum"), lost.body());
             assertEquals(200, door.get("/health/live").statusCode());
         }
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 
-/** XEP-0156: a client goes on where it has asked. */
+/** Checks that the links point to the requested host (XEP-0156). */
 final class HostMetaDocumentsTest {
 
     private static HttpAnswer answer(String path, String host) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** JSON as maps, lists and texts. */
+/** A JSON document parsed into maps, lists and strings. */
 public record JsonTree(Object value) {
 
     public static JsonTree of(String text) throws IOException {
@@ -42,7 +42,7 @@ public record JsonTree(Object value) {
         return json.getText();
     }
 
-    /** What is at these names, one below the other; empty when there is nothing. */
+    /** Returns the value at a path of member names, or an empty object if there is none. */
     public JsonTree at(String... names) {
         Object here = value;
         for (String name : names) {
@@ -65,7 +65,7 @@ public record JsonTree(Object value) {
         return value.toString();
     }
 
-    /** Itself and all that is in it. */
+    /** Returns this value and all of its descendants. */
     public Stream<JsonTree> all() {
         Stream<?> inner = value instanceof Map<?, ?> members
                 ? members.values().stream()

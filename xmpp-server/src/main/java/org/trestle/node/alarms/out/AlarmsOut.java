@@ -28,8 +28,9 @@ import org.trestle.node.alarms.Alarms.Active;
 import org.trestle.node.people.TextRows;
 
 /**
- * Tells of alarms. Whoever writes one down first in a table of the cluster tells that it began, and later that it ended; the leader
- * ends those of nodes that are gone. A node without a majority tells of that alone, by itself.
+ * Sends notifications when alarms are raised and cleared. The first node to record an alarm in the replicated table
+ * sends both notifications; if that node is down, the leader sends the second. A node without a quorum reports only the
+ * loss of quorum, and does so without coordination.
  */
 public final class AlarmsOut implements AutoCloseable {
     private static final String TABLE = "alarms-told";
@@ -50,7 +51,7 @@ public final class AlarmsOut implements AutoCloseable {
     private long commits;
     private volatile boolean closed;
 
-    /** What a way has answered to a test. */
+    /** The result of a test notification on one channel. */
     record Answer(String way, boolean works, String words) {}
 
     public AlarmsOut(
@@ -142,7 +143,10 @@ public final class AlarmsOut implements AutoCloseable {
         }
     }
 
-    /** Nobody else can tell of this node, and what else it sees is only that it is alone. */
+    /**
+     * Reports the loss and recovery of quorum. No other node can report this, and this node's other alarms are only
+     * consequences of it.
+     */
     private void alone(List<Active> active) {
         for (Active each : active) {
             if (each.alarm().type().equals(Alarm.QUORUM_LOST)) {
@@ -155,7 +159,8 @@ public final class AlarmsOut implements AutoCloseable {
         }
         if (lonely && cluster.serving()) {
             lonely = false;
-            Alarm back = new Alarm(Alarm.QUORUM_LOST, "", "none", node + " hears a majority again, and serves", "");
+            Alarm back =
+                    new Alarm(Alarm.QUORUM_LOST, "", "none", node + " has regained quorum and accepts connections", "");
             messenger.send(notice(Notice.Event.ENDED, Alarm.QUORUM_LOST, back));
         }
     }
@@ -164,7 +169,7 @@ public final class AlarmsOut implements AutoCloseable {
         return !timers.now().isBefore(since.plus(config.gather()));
     }
 
-    /** Whether this node has to say that it ended. */
+    /** Returns whether this node is responsible for reporting that the alarm has cleared. */
     private boolean mine(Row row) {
         String owner = TextRows.decode(row.value()).get(0).get(0);
         ClusterStatus status = cluster.status();
@@ -196,7 +201,7 @@ public final class AlarmsOut implements AutoCloseable {
         return new Alarm(texts.get(1), texts.get(2), texts.get(3), texts.get(4), texts.get(5));
     }
 
-    /** Tries each way now. Blocks. */
+    /** Sends a test notification on each channel. It blocks. */
     List<Answer> test() {
         List<Answer> answers = new ArrayList<>();
         Notice notice = Notice.test(node, timers.now());

@@ -10,7 +10,7 @@ import org.trestle.net.ServerTrust;
 import org.trestle.node.alarms.out.OutConfig.Mail;
 import org.trestle.node.alarms.out.OutConfig.Security;
 
-/** Why a mail server took no message, and which option cures it. */
+/** Explains an SMTP failure and names the option that fixes it. */
 final class MailRefusal {
     private static final String OPTION = "trestle.alarms.mail.";
 
@@ -27,25 +27,26 @@ final class MailRefusal {
             cause = cause.getCause();
         }
         if (cause instanceof UnknownHostException) {
-            return "no address is known for that name";
+            return "the host name cannot be resolved";
         }
         if (cause instanceof ConnectException) {
-            return "nobody answers there";
+            return "cannot connect to the server";
         }
         if (cause instanceof SSLException && config.security() == Security.TLS) {
-            return "it does not speak TLS from the start (" + cause.getMessage() + "): if it has STARTTLS, set "
-                    + OPTION + "security = starttls";
+            return "the server does not support implicit TLS (" + cause.getMessage()
+                    + "); if it supports STARTTLS, set " + OPTION + "security = starttls";
         }
         if (cause instanceof SocketTimeoutException && config.security() != Security.TLS) {
-            return "it says nothing: if it wants TLS from the start, as on port 465, set " + OPTION + "security = tls";
+            return "the server does not respond; if it requires implicit TLS, as on port 465, set " + OPTION
+                    + "security = tls";
         }
         if (refused instanceof AuthenticationFailedException) {
-            return "it refuses the login: " + said + ": look at " + OPTION + "user and at the file of " + OPTION
-                    + "password-file";
+            return "the server refuses the login: " + said + "; check " + OPTION + "user and the file named by "
+                    + OPTION + "password-file";
         }
         if (said.startsWith("STARTTLS is required")) {
-            return "it has no STARTTLS: set " + OPTION + "security = tls if it speaks TLS from the start, and none if"
-                    + " everybody on the way may read the message";
+            return "the server does not support STARTTLS; set " + OPTION
+                    + "security = tls if it supports implicit TLS, or none to send mail unencrypted";
         }
         if (said.startsWith("530")) { // RFC 3207 section 4, RFC 4954 section 6
             return said + ": set " + OPTION

@@ -14,7 +14,7 @@ import org.eclipse.angus.mail.smtp.SMTPTransport;
 import org.trestle.node.alarms.out.OutConfig.Mail;
 import org.trestle.node.alarms.out.OutConfig.Security;
 
-/** Mail by SMTP. */
+/** Sends notifications by SMTP. */
 record MailWay(Mail config) implements Way {
     private static final String PATIENCE = "10000";
 
@@ -58,7 +58,7 @@ record MailWay(Mail config) implements Way {
         properties.setProperty("mail.smtp.starttls.required", Boolean.toString(config.security() == Security.STARTTLS));
         properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
         if (config.security() != Security.NONE) {
-            // The library tries again with Java's own trust where ours refuses, unless it is told not to.
+            // By default, the library falls back to Java's trust store when the configured one rejects the server.
             properties.setProperty("mail.smtp.socketFactory.fallback", "false");
             properties.put(
                     "mail.smtp.ssl.socketFactory",

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 import org.trestle.turn.journal.Printable;
 
-/** Sends messages one after the other, again when a way was closed, and no more in an hour than people read. Any thread. */
+/** Sends notifications sequentially, with retries and an hourly rate limit. Thread-safe. */
 final class Messenger {
     private static final Logger log = LoggerFactory.getLogger(Messenger.class);
     private static final Duration HOUR = Duration.ofHours(1);
@@ -27,7 +27,7 @@ final class Messenger {
     private final Deque<Instant> sent = new ArrayDeque<>();
     private int held;
 
-    /** @param thread runs one task at a time, and refuses when too many wait */
+    /** @param thread runs one task at a time and rejects tasks when its queue is full */
     Messenger(List<Way> ways, int perHour, Timers timers, Executor thread) {
         this.ways = List.copyOf(ways);
         this.perHour = perHour;
@@ -44,7 +44,7 @@ final class Messenger {
             }
             if (sent.size() >= perHour) {
                 held++;
-                log.info("held back, for there were {} messages in an hour: {}", perHour, notice.subject());
+                log.info("alarm notification suppressed by the limit of {} per hour: {}", perHour, notice.subject());
                 return;
             }
             sent.addLast(now);
@@ -59,7 +59,7 @@ final class Messenger {
         try {
             thread.execute(() -> tryNow(way, notice, tries));
         } catch (RejectedExecutionException full) {
-            log.warn("not sent, for too many messages wait: {}", notice.subject());
+            log.warn("alarm notification dropped because the queue is full: {}", notice.subject());
         }
     }
 
@@ -70,10 +70,10 @@ final class Messenger {
         } catch (IOException failed) {
             boolean last = tries == AGAIN.size();
             log.warn(
-                    "{} took no message: {}; {}",
+                    "alarm notification failed ({}): {}; {}",
                     way.name(),
                     Printable.of(String.valueOf(failed.getMessage())),
-                    last ? "it is given up: " + notice.subject() : "it is tried again");
+                    last ? "giving up on: " + notice.subject() : "will retry");
             if (!last) {
                 timers.after(AGAIN.get(tries), () -> later(way, notice, tries + 1));
             }

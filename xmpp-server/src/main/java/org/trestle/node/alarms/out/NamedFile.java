@@ -13,7 +13,10 @@ import org.trestle.net.ServerTrust;
 import org.trestle.node.console.SecretLine;
 import org.trestle.node.shell.ConsoleException;
 
-/** Files that the options of {@code trestle.alarms} name. They are read for each message, so that a new one counts at once. */
+/**
+ * Reads the files named by the {@code trestle.alarms} options. They are read for each notification, so changes take
+ * effect immediately.
+ */
 final class NamedFile {
     private NamedFile() {}
 
@@ -25,9 +28,9 @@ final class NamedFile {
         }
     }
 
-    /** @param file null for the authorities that this machine trusts */
+    /** @param file the CA certificates, or null for the host's trust store */
     static SSLContext trust(@Nullable Path file, String option) throws IOException {
-        String cure = "name a file with the certificate of that authority in " + option;
+        String cure = "put the certificate of that certificate authority in a file and set " + option;
         if (file == null) {
             return ServerTrust.context(null, cure);
         }
@@ -37,9 +40,9 @@ final class NamedFile {
                 return ServerTrust.context(pem, cure);
             }
         } catch (CertificateException unreadable) {
-            throw new IOException(file + " has no certificates in PEM: " + unreadable.getMessage(), unreadable);
+            throw new IOException(file + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);
         }
-        throw new IOException(file + " has no certificates in PEM");
+        throw new IOException(file + " contains no PEM certificates");
     }
 
     private static byte[] read(Path file) throws IOException {

@@ -11,10 +11,10 @@ import org.trestle.node.alarms.Alarm;
 import org.trestle.turn.journal.Printable;
 
 /**
- * A message about an alarm.
+ * A notification about an alarm.
  *
- * @param node who sends it
- * @param held how many messages were held back before it, because there were too many
+ * @param node the name of the sending node
+ * @param held the number of earlier notifications that the rate limit suppressed
  */
 record Notice(Event event, String id, Alarm alarm, String node, Instant at, int held) {
     private static final JsonFactory JSON = new JsonFactory();
@@ -33,11 +33,12 @@ record Notice(Event event, String id, Alarm alarm, String node, Instant at, int 
     }
 
     static Notice test(String node, Instant at) {
-        Alarm none = new Alarm("test", "", "none", "alarms of this cluster arrive here", "nothing: this is a test");
+        Alarm none = new Alarm(
+                "test", "", "none", "this is a test of the cluster's alarm notifications", "no action is needed");
         return new Notice(Event.TEST, "test", none, node, at, 0);
     }
 
-    /** One line, whatever the alarm has in it. */
+    /** Returns the subject, which is a single line regardless of the alarm's content. */
     String subject() {
         String words = Printable.of(alarm.words());
         return "[Trestle] " + event.word + (words.length() > SUBJECT ? words.substring(0, SUBJECT) + "…" : words);
@@ -45,11 +46,12 @@ record Notice(Event event, String id, Alarm alarm, String node, Instant at, int 
 
     String text() {
         return Printable.of(alarm.words()) + "\n\n"
-                + (event == Event.BEGAN ? "To do: " + Printable.of(alarm.cure()) + "\n\n" : "")
-                + at + ", told by " + node + "\n"
+                + (event == Event.BEGAN ? "To do: " + Printable.of(alarm.cure()) + "\n\n" : "") + at + ", reported by "
+                + node + "\n"
                 + (held == 0
                         ? ""
-                        : held + " more messages were held back in the last hour; \"xmpp alarms\" shows all\n");
+                        : held + " more notifications were suppressed in the last hour; \"xmpp alarms\" shows all "
+                                + "active alarms\n");
     }
 
     byte[] json() {
@@ -63,7 +65,7 @@ record Notice(Event event, String id, Alarm alarm, String node, Instant at, int 
             json.writeStringField("failureReason", alarm.reason());
             json.writeStringField("words", alarm.words());
             json.writeStringField("cure", alarm.cure());
-            json.writeStringField("text", subject()); // what chat programs show
+            json.writeStringField("text", subject()); // Chat services display this field.
             json.writeStringField("node", node);
             json.writeStringField("at", at.toString());
             json.writeNumberField("heldBack", held);

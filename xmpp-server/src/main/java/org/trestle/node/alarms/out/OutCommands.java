@@ -10,7 +10,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 
-/** {@code xmpp alarms test}. */
+/** The {@code xmpp alarms test} command. */
 public final class OutCommands implements Capability {
     private static final Fields<Answer> ANSWER = Fields.<Answer>of()
             .with("way", Schema.TEXT, Answer::way)
@@ -22,7 +22,7 @@ public final class OutCommands implements Capability {
                     ANSWER,
                     answer -> (answer.works() ? "SUCCESS: " : "FAILURE: ")
                             + answer.way()
-                            + (answer.works() ? " took the message: " : " did not take the message: ")
+                            + (answer.works() ? " accepted the message: " : " did not accept the message: ")
                             + Printable.of(answer.words()),
                     "")
             .exit(answers -> answers.stream().allMatch(Answer::works) ? 0 : 1);
@@ -56,8 +56,8 @@ public final class OutCommands implements Capability {
         List<Answer> answers = out.test();
         if (answers.isEmpty()) {
             throw new ConsoleException(
-                    "alarms of this node go nowhere: set trestle.alarms.mail or trestle.alarms.webhook in its"
-                            + " configuration, and restart it");
+                    "this node has no destination for alarm notifications; set trestle.alarms.mail or "
+                            + "trestle.alarms.webhook in its configuration and restart it");
         }
         return answers;
     }

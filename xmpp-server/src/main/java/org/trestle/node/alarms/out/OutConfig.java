@@ -11,10 +11,10 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
 
 /**
- * Where alarms go, {@code trestle.alarms}.
+ * The {@code trestle.alarms} options.
  *
- * @param gather for how long an alarm must last, and be over, before it is told
- * @param perHour the most messages
+ * @param gather how long an alarm must stay raised, or stay cleared, before the change is reported
+ * @param perHour the maximum number of notifications per hour
  */
 public record OutConfig(
         Duration gather,
@@ -22,18 +22,18 @@ public record OutConfig(
         @Nullable Mail mail,
         @Nullable Webhook webhook) {
 
-    /** How the way to the mail server is kept secret. */
+    /** The encryption of the SMTP connection. */
     public enum Security {
-        /** TLS at once. */
+        /** Implicit TLS. */
         TLS,
-        /** TLS after the greeting, or no mail. */
+        /** Mandatory STARTTLS. */
         STARTTLS,
         NONE
     }
 
     /**
-     * @param bundle the file with the authorities that vouch for the server, or null
-     * @param password the file that has it, or null
+     * @param bundle the file with the CA certificates for verifying the server, or null
+     * @param password the file with the password, or null
      */
     public record Mail(
             String server,
@@ -46,8 +46,8 @@ public record OutConfig(
             List<String> to) {}
 
     /**
-     * @param bundle the file with the authorities that vouch for the server, or null
-     * @param secret the file with the secret that signs, or null
+     * @param bundle the file with the CA certificates for verifying the server, or null
+     * @param secret the file with the signing secret, or null
      */
     public record Webhook(
             URI url, @Nullable Path bundle, @Nullable Path secret) {}
@@ -76,26 +76,26 @@ public record OutConfig(
         String from = options.textOrNull("trestle.alarms.mail.from");
         List<String> to = options.list(
                 "trestle.alarms.mail.to",
-                "a list of mail addresses, such as [\"ops@example.com\"]",
+                "a list of email addresses, such as [\"ops@example.com\"]",
                 OutConfig::address);
         if (server == null) {
             return null;
         }
         if (from == null || !isAddress(from)) {
-            throw options.wrong("trestle.alarms.mail.from", "a mail address, such as trestle@example.com");
+            throw options.wrong("trestle.alarms.mail.from", "an email address, such as trestle@example.com");
         }
         if (to.isEmpty()) {
-            throw options.wrong("trestle.alarms.mail.to", "at least one mail address");
+            throw options.wrong("trestle.alarms.mail.to", "at least one email address");
         }
         if ((user == null) != (password == null)) {
-            throw options.wrong("trestle.alarms.mail.user", "a name and trestle.alarms.mail.password-file together");
+            throw options.wrong("trestle.alarms.mail.user", "set together with trestle.alarms.mail.password-file");
         }
         return new Mail(server, port, security, bundle, user, password, from, to);
     }
 
     private static String address(String text) {
         if (!isAddress(text)) {
-            throw new IllegalArgumentException("no address");
+            throw new IllegalArgumentException("invalid email address");
         }
         return text;
     }
@@ -117,12 +117,12 @@ public record OutConfig(
             return null;
         }
         if (!url.matches("https?://[^\\s/]+(/\\S*)?")) {
-            throw options.wrong("trestle.alarms.webhook.url", "an address, such as https://chat.example.com/hooks/1");
+            throw options.wrong("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
         }
         try {
             return new Webhook(URI.create(url), bundle, secret);
         } catch (IllegalArgumentException wrong) {
-            throw options.wrong("trestle.alarms.webhook.url", "an address, such as https://chat.example.com/hooks/1");
+            throw options.wrong("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
         }
     }
 }

@@ -2,11 +2,15 @@ package org.trestle.node.alarms.out;
 
 import java.io.IOException;
 
-/** A way out of here. */
+/** A channel through which notifications are delivered. */
 interface Way {
-    /** For people, and for the log. */
+    /** Returns the name of the channel, for operators and the log. */
     String name();
 
-    /** Blocks for some seconds at most; returns what the other side has answered. Fails with words for operators. */
+    /**
+     * Sends a notification and returns the server's response. It blocks for a few seconds at most.
+     *
+     * @throws IOException with a message for the operator, if the delivery fails
+     */
     String send(Notice notice) throws IOException;
 }

@@ -17,7 +17,10 @@ import javax.net.ssl.SSLException;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.alarms.out.OutConfig.Webhook;
 
-/** A POST of JSON. Redirects are not followed: they would take an alarm to where no operator has sent it. */
+/**
+ * Posts notifications as JSON. Redirects are not followed, because they could send an alarm to a host that the operator
+ * did not configure.
+ */
 record WebhookWay(Webhook config) implements Way {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -48,10 +51,10 @@ record WebhookWay(Webhook config) implements Way {
             if (status / 100 == 2) {
                 return "status " + status;
             }
-            throw new IOException("it answered with status " + status
-                    + (status / 100 == 3 ? ": name the address itself that it leads to" : ""));
+            throw new IOException("the server responded with status " + status
+                    + (status / 100 == 3 ? "; redirects are not followed, so configure the final URL" : ""));
         } catch (ConnectException unreachable) {
-            throw new IOException("nobody answers at " + config.url().getAuthority(), unreachable);
+            throw new IOException("cannot connect to " + config.url().getAuthority(), unreachable);
         } catch (SSLException refused) {
             throw new IOException(
                     Objects.requireNonNullElse(ServerTrust.words(refused), refused.getMessage()), refused);

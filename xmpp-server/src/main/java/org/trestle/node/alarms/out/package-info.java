@@ -1,6 +1,6 @@
 /**
- * Alarms that go out, by mail and to a web address: one message when one begins and one when it ends, from one node. Imports the
- * alarms and the console.
+ * Alarm notifications by email and webhook. One node sends a notification when an alarm is raised and another when it
+ * clears. This package depends on the alarms and the console.
  */
 @NullMarked
 package org.trestle.node.alarms.out;

@@ -30,15 +30,15 @@ import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.login.Administrators;
 import org.trestle.node.web.login.Caller;
 
-/** {@code /api/v2/…}: runs commands for those who may. */
+/** Runs console commands for authorized callers at {@code /api/v2/…}. */
 public final class CommandRoute implements JsonRoute {
     static final String PREFIX = "/api/v2/";
 
-    /** What a command says beside its answer, one header for each line, percent-encoded. */
+    /** The response header for a command's additional notes. There is one percent-encoded header per line. */
     static final String NOTE = "x-trestle-note";
 
     private static final Logger log = LoggerFactory.getLogger(CommandRoute.class);
-    /** A file with 100,000 users. */
+    /** The maximum body size in bytes, enough for a file with 100,000 users. */
     private static final int CONTENT = 4 << 20;
 
     private final Map<String, Verb<?>> verbs;
@@ -55,12 +55,15 @@ public final class CommandRoute implements JsonRoute {
         return PREFIX + verb.words().replace(' ', '/');
     }
 
-    /** Whether it is asked with GET. */
+    /** Returns whether the command is read-only, and therefore accepts GET. */
     public static boolean isLook(Verb<?> verb) {
         return verb.right() == Verb.Right.LOOK;
     }
 
-    /** Whether it is asked with POST: a file is too much for an address. */
+    /**
+     * Returns whether the command accepts POST. A read-only command does if it takes a file, which does not fit in a
+     * URL.
+     */
     public static boolean takesBody(Verb<?> verb) {
         return !isLook(verb)
                 || verb.usage().arguments().stream().anyMatch(argument -> argument.type() == Usage.Type.FILE);
@@ -94,7 +97,7 @@ public final class CommandRoute implements JsonRoute {
     private CompletionStage<HttpAnswer> admitted(HttpRequest request, @Nullable Verb<?> verb, Caller caller) {
         if (verb == null) {
             return HttpRoute.now(JsonAnswer.error(
-                    HttpResponseStatus.NOT_FOUND, "there is no such command; /api/openapi.json describes all of them"));
+                    HttpResponseStatus.NOT_FOUND, "there is no such command; /api/openapi.json lists all commands"));
         }
         boolean get = isLook(verb) && request.method().equals("GET");
         if (!get && !(takesBody(verb) && request.method().equals("POST"))) {
@@ -122,11 +125,11 @@ public final class CommandRoute implements JsonRoute {
         } catch (IllegalArgumentException unreadable) {
             return JsonAnswer.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
         } catch (IOException | RuntimeException ours) {
-            // The last resort of a command: who sent it hears of it, the log has all of it.
+            // The caller gets a summary of the internal error, and the log gets the stack trace.
             log.error("web: {} failed unexpectedly", verb.words(), ours);
             return JsonAnswer.error(
                     HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                    "an unexpected failure, which the node's log has in full: " + ours);
+                    "internal error; see the node's log for details: " + ours);
         }
     }
 
@@ -153,7 +156,7 @@ public final class CommandRoute implements JsonRoute {
         if (cause instanceof RejectedExecutionException) {
             return JsonAnswer.error(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
-                    "many commands are running on this node already; try again in a moment");
+                    "too many commands are running on this node; try again in a moment");
         }
         throw new IllegalStateException(cause);
     }

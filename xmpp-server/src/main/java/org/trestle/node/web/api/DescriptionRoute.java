@@ -11,7 +11,7 @@ import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.body.OnDemand;
 
-/** {@code /api/openapi.json}; open to everybody, for it is the same on each node of a version. */
+/** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
 public final class DescriptionRoute implements JsonRoute {
     private final OnDemand<String> document;
 

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import org.trestle.node.console.Verb;
 
 /**
- * Threads for commands, which may block. Changes have their own, because some take minutes; whoever only looks sees meanwhile
- * how far they are. What is too much fails with {@link RejectedExecutionException}.
+ * Runs commands, which may block, on bounded thread pools. Modifying commands can take minutes, so read-only commands
+ * have a separate pool and can report progress meanwhile. When a queue is full, the result fails with
+ * {@link RejectedExecutionException}.
  */
 public final class Desk implements AutoCloseable {
     private static final int WAITING = 64;
@@ -21,7 +22,7 @@ public final class Desk implements AutoCloseable {
     private final ThreadPoolExecutor looks;
     private final ThreadPoolExecutor changes;
 
-    /** @param most commands of each kind at once */
+    /** @param most the maximum number of concurrent commands in each pool */
     public Desk(int most) {
         this.looks = threads("web-look-", most);
         this.changes = threads("web-change-", most);
@@ -39,7 +40,7 @@ public final class Desk implements AutoCloseable {
         return threads;
     }
 
-    /** Does the work on a thread of its kind. */
+    /** Runs the task in the pool for its kind of command. */
     public <T> CompletionStage<T> run(Verb.Right kind, Supplier<T> work) {
         try {
             return CompletableFuture.supplyAsync(work, kind == Verb.Right.LOOK ? looks : changes);

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
 import java.io.IOException;
 
-/** Says of each value below the first that it may be null, as fields are that are not set. */
+/** Marks every type except the top-level one as nullable, because unset fields are written as null. */
 final class NullableTypes extends JsonGeneratorDelegate {
     private boolean below;
 

@@ -12,7 +12,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.web.body.BodyFields;
 import org.trestle.node.web.body.JsonAnswer;
 
-/** The commands as an OpenAPI document (3.0, which generators know best). */
+/** Generates the OpenAPI document for the commands. It uses version 3.0, which code generators support best. */
 final class OpenApi {
     private static final String ERROR = "Error";
 
@@ -32,7 +32,8 @@ final class OpenApi {
         json.writeStringField("title", "Trestle");
         json.writeStringField("version", "2");
         json.writeStringField(
-                "description", "All commands of the console. Who may only look runs those with the right \"look\".");
+                "description",
+                "All console commands. Read-only accounts can run the operations whose x-right is " + "\"look\".");
         json.writeEndObject();
         json.writeArrayFieldStart("servers");
         json.writeStartObject();
@@ -101,8 +102,8 @@ final class OpenApi {
             query(parameters);
         }
         json.writeObjectFieldStart("responses");
-        response("200", "What the command answers.", name + "Result");
-        response("default", "It was not done; the sentence says why, and what to do.", ERROR);
+        response("200", "The result of the command.", name + "Result");
+        response("default", "The command failed. The error message gives the cause and the remedy.", ERROR);
         json.writeEndObject();
         json.writeEndObject();
     }
@@ -165,7 +166,7 @@ final class OpenApi {
         json.writeEndObject();
         List<Usage.Parameter> required =
                 parameters(verb).stream().filter(Usage.Parameter::required).toList();
-        if (!required.isEmpty()) { // an empty list is not allowed in 3.0
+        if (!required.isEmpty()) { // OpenAPI 3.0 does not allow an empty list.
             json.writeArrayFieldStart("required");
             for (Usage.Parameter parameter : required) {
                 json.writeString(parameter.field());
@@ -196,7 +197,8 @@ final class OpenApi {
         } else if (parameter.type() == Usage.Type.FILE) {
             json.writeStringField(
                     "description",
-                    "the file's content as text, or as data:;name=NAME;base64,…; or the name of a file that the node has");
+                    "the file's content as text or as data:;name=NAME;base64,…; or the name of a file on "
+                            + "the node");
         } else if (parameter.type() == Usage.Type.TIME) {
             json.writeStringField("description", "such as 90s, 10m or 2h");
         }
@@ -214,7 +216,7 @@ final class OpenApi {
                 .toList();
     }
 
-    /** {@code XmppCallbridgeAddSecret}. */
+    /** Returns the command's words in camel case, such as {@code XmppCallbridgeAddSecret}. */
     private static String name(Verb<?> verb) {
         return Arrays.stream(verb.words().split("[ _-]"))
                 .map(word -> word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1))

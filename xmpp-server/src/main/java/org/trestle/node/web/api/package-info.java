@@ -1,8 +1,9 @@
 /**
- * All commands of the console for programs: {@code /api/v2/} and the words of the command with slashes, for administrators
- * ({@link org.trestle.node.web.login}). Commands that only look are asked with GET, with their fields in the query; the others
- * take POST, with a JSON object or a form. The answer is what {@code --json} prints. {@code /api/openapi.json} describes all of
- * it. Nothing here knows a command: {@link org.trestle.node.console.Verb} tells everything.
+ * The HTTP API for all console commands, available to administrators ({@link org.trestle.node.web.login}). A command's
+ * path is {@code /api/v2/} followed by its words, separated by slashes. Read-only commands use GET with query
+ * parameters; the others use POST with a JSON object or a form. The response is the command's {@code --json} output,
+ * and {@code /api/openapi.json} describes the API. This package has no code for individual commands; everything is
+ * derived from {@link org.trestle.node.console.Verb}.
  */
 @NullMarked
 package org.trestle.node.web.api;

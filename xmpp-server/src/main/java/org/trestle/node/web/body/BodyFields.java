@@ -18,9 +18,9 @@ import java.util.Locale;
 import java.util.Map;
 import org.trestle.net.http.HttpRequest;
 
-/** Reads the fields of a body: a form, or a JSON object of texts, numbers, flags and lists of them. */
+/** Parses a request body that is either a form or a JSON object of strings, numbers, booleans and arrays of them. */
 public final class BodyFields {
-    /** The type of a form. */
+    /** The media type of a form. */
     public static final String FORM = "application/x-www-form-urlencoded";
 
     private static final String JSON = "application/json";
@@ -29,7 +29,11 @@ public final class BodyFields {
 
     private BodyFields() {}
 
-    /** By name, each with its values; a JSON null is a field that is not there. Throws IllegalArgumentException in words. */
+    /**
+     * Returns the values of each field by name. A JSON null is treated as an absent field.
+     *
+     * @throws IllegalArgumentException with a message for the client, if the body is invalid
+     */
     public static Map<String, List<String>> of(HttpRequest request) {
         if (request.content().length == 0) {
             return Map.of();
@@ -39,13 +43,13 @@ public final class BodyFields {
         String type = mime == null ? "" : mime.toString().trim().toLowerCase(Locale.ROOT);
         if (!type.equals(FORM) && !type.equals(JSON)) {
             throw new IllegalArgumentException(
-                    "a body is " + JSON + " or " + FORM + " (header Content-Type), and this one says neither");
+                    "the Content-Type header must be " + JSON + " or " + FORM + " for a request with a body");
         }
         String text = utf8(request.content());
         return type.equals(FORM) ? form(text) : json(text);
     }
 
-    /** The same of a form, for those who never had to say that it is one. */
+    /** Parses the body as a form regardless of its Content-Type, which {@code /api/v1} clients need not send. */
     public static Map<String, List<String>> form(HttpRequest request) {
         return form(utf8(request.content()));
     }
@@ -66,7 +70,7 @@ public final class BodyFields {
             return new QueryStringDecoder(text, StandardCharsets.UTF_8, false, MOST_FIELDS).parameters();
         } catch (IllegalArgumentException broken) {
             throw new IllegalArgumentException(
-                    "the form cannot be read: a percent sign is not followed by two digits", broken);
+                    "invalid form: a percent sign must be followed by two hexadecimal digits", broken);
         }
     }
 
@@ -74,7 +78,7 @@ public final class BodyFields {
         Map<String, List<String>> fields = new LinkedHashMap<>();
         try (JsonParser json = FACTORY.createParser(text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IllegalArgumentException("the body is JSON, but no object: write {\"name\": \"value\"}");
+                throw new IllegalArgumentException("the body must be a JSON object, such as {\"name\": \"value\"}");
             }
             while (json.nextToken() != JsonToken.END_OBJECT) {
                 String name = json.currentName();
@@ -84,10 +88,10 @@ public final class BodyFields {
                 }
             }
             if (json.nextToken() != null) {
-                throw new IllegalArgumentException("there is more in the body than one JSON object");
+                throw new IllegalArgumentException("the body has extra content after the JSON object");
             }
         } catch (JsonProcessingException broken) {
-            throw new IllegalArgumentException("the body is no JSON: " + broken.getOriginalMessage(), broken);
+            throw new IllegalArgumentException("the body is not valid JSON: " + broken.getOriginalMessage(), broken);
         } catch (IOException inMemory) {
             throw new IllegalStateException(inMemory);
         }
@@ -108,7 +112,7 @@ public final class BodyFields {
     private static String value(JsonParser json, String name) throws IOException {
         if (!json.currentToken().isScalarValue() || json.currentToken() == JsonToken.VALUE_NULL) {
             throw new IllegalArgumentException(
-                    "\"" + name + "\" is a text, a number, true or false, or a list of them");
+                    "\"" + name + "\" must be a string, a number, true or false, or a list of these");
         }
         return json.getText();
     }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import org.trestle.net.http.HttpAnswer;
 
-/** Answers in JSON: one object, which nobody on the way keeps. */
+/** Builds responses that contain one JSON object and must not be cached. */
 public final class JsonAnswer {
     private static final JsonFactory FACTORY = new JsonFactory();
 
@@ -24,12 +24,12 @@ public final class JsonAnswer {
         return of(status, object(members));
     }
 
-    /** With an object that is written already. */
+    /** Returns a response with an already serialized object. */
     public static HttpAnswer of(HttpResponseStatus status, String object) {
         return HttpAnswer.of(status, "application/json", object).with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
-    /** As a command of the console fails, in JSON. */
+    /** Returns an error response in the JSON format of a failed console command. */
     public static HttpAnswer error(HttpResponseStatus status, String why) {
         return of(status, json -> {
             json.writeBooleanField("success", false);
@@ -37,15 +37,13 @@ public final class JsonAnswer {
         });
     }
 
-    /** To a method that does nothing here. */
+    /** Returns a 405 response for an unsupported method. */
     public static HttpAnswer wrongMethod(String method, String allowed) {
-        return error(
-                        HttpResponseStatus.METHOD_NOT_ALLOWED,
-                        method + " does nothing at this address; it takes " + allowed)
+        return error(HttpResponseStatus.METHOD_NOT_ALLOWED, method + " is not allowed for this URL; use " + allowed)
                 .with(HttpHeaderNames.ALLOW, allowed);
     }
 
-    /** One object, in one line. */
+    /** Serializes one object on a single line. */
     public static String object(Members members) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {

@@ -4,7 +4,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRoute;
 
-/** A route whose errors are those of {@link JsonAnswer}. */
+/** A route that reports errors in the format of {@link JsonAnswer}. */
 public interface JsonRoute extends HttpRoute {
     @Override
     default HttpAnswer refusal(HttpResponseStatus status, String why) {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/** A document that most nodes are never asked for: made at the first request, on a thread of its own, and kept. Any thread. */
+/** A rarely requested document that is built on a separate thread at the first request and then cached. Thread-safe. */
 public final class OnDemand<T> {
     private final Supplier<T> make;
     private final CompletableFuture<T> made = new CompletableFuture<>();

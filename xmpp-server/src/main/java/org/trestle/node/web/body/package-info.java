@@ -1,4 +1,4 @@
-/** What requests bring and answers carry, for those who serve programs: forms and JSON in, JSON out. */
+/** Parsing of form and JSON request bodies, and building of JSON responses, for the HTTP APIs. */
 @NullMarked
 package org.trestle.node.web.body;
 

@@ -11,27 +11,27 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * What a call bridge says to a {@link CallQuestion}.
+ * A call bridge's response to a {@link CallQuestion}.
  *
- * @param bridge its domain; that of a node when the node did not answer
- * @param call where the call is, when the guest may come in; else empty
- * @param words the name of the call, or why there is no answer
+ * @param bridge the bridge's domain, or the name of a node that did not respond
+ * @param call the JID of the call if the guest is admitted, otherwise empty
+ * @param words the name of the call, or the reason why there was no response
  */
 record BridgeAnswer(String bridge, Kind kind, String call, String words) {
-    /** Longest name of a call that guests are shown. */
+    /** The maximum length of a call name that is shown to guests. */
     private static final int NAME = 200;
 
-    /** From the answer that counts most to the one that counts least. */
+    /** The possible outcomes, in descending order of precedence. */
     enum Kind {
-        /** The guest may come in. */
+        /** The guest is admitted. */
         WELCOME,
-        /** The call is there, and its passcode is another one. */
+        /** The call exists, but the passcode is wrong or missing. */
         PASSCODE,
-        /** The call is there, and nobody else fits in. */
+        /** The call exists but is full. */
         FULL,
-        /** Nobody knows whether it has this call. */
+        /** There was no usable response, so the bridge may or may not host the call. */
         SILENT,
-        /** It has no such call. */
+        /** The bridge does not host the call. */
         UNKNOWN
     }
 
@@ -39,7 +39,7 @@ record BridgeAnswer(String bridge, Kind kind, String call, String words) {
         return new BridgeAnswer(who, Kind.SILENT, "", why);
     }
 
-    /** Reads what came back; a bridge that does not know the question has no calls for guests. */
+    /** Parses a response. A bridge that does not support the request is treated as not hosting the call. */
     static BridgeAnswer of(DomainJid bridge, Iq answer) {
         String who = bridge.domain();
         if (answer.isError()) {
@@ -49,7 +49,8 @@ record BridgeAnswer(String bridge, Kind kind, String call, String words) {
         Element call = answer.child("call", CallQuestion.NAMESPACE);
         Jid place = call == null ? null : address(call.attribute("jid"));
         if (call == null || !(place instanceof BareJid) || !place.domain().equals(who)) {
-            return silent(who, "it lets the guest in and does not say where: <call/> has a jid such as 1234@" + who);
+            return silent(
+                    who, "it admitted the guest without a valid call JID; <call/> needs a jid such as 1234@" + who);
         }
         String name = String.valueOf(call.attribute("name") == null ? place.local() : call.attribute("name"));
         return new BridgeAnswer(

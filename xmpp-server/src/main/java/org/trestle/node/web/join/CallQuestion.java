@@ -8,11 +8,11 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * Whose call is this, and may this guest come in?
+ * Asks a call bridge whether it hosts a call and admits a guest to it.
  *
- * @param call its ID, as people type it but without spaces
- * @param passcode empty when the guest gave none
- * @param guest the name of the account that the guest gets when a bridge lets it in, without the domain
+ * @param call the call ID as typed, without spaces
+ * @param passcode empty if the guest entered none
+ * @param guest the local part of the account that is created if a bridge admits the guest
  */
 record CallQuestion(String call, String passcode, String guest) {
     static final String NAMESPACE = "urn:trestle:calls:0";
@@ -21,7 +21,7 @@ record CallQuestion(String call, String passcode, String guest) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final int PASSCODE = 100;
 
-    /** What a call bridge is asked; the guest's account is one of the domain above the bridge's. */
+    /** Returns the request payload. The guest's account belongs to the parent domain of the bridge. */
     Element element(DomainJid bridge) {
         return Element.of("join", NAMESPACE)
                 .attribute("call", call)
@@ -30,17 +30,21 @@ record CallQuestion(String call, String passcode, String guest) {
                 .build();
     }
 
-    /** The domain above that of a bridge. */
+    /** Returns the parent domain of a bridge's domain. */
     static String domain(String bridge) {
         return bridge.substring(bridge.indexOf('.') + 1);
     }
 
-    /** What a guest has typed. Throws IllegalArgumentException in words. */
+    /**
+     * Parses the guest's input.
+     *
+     * @throws IllegalArgumentException with a message for the client, if the input is invalid
+     */
     static CallQuestion of(Map<String, List<String>> fields, String guest) {
         String call = SPACE.matcher(field(fields, "call")).replaceAll("");
         if (!ID.matcher(call).matches()) {
             throw new IllegalArgumentException(
-                    "\"call\" is the ID of a call: 1 to 64 letters of English, digits, dots, hyphens and underscores");
+                    "\"call\" must be a call ID: 1 to 64 ASCII letters, digits, dots, hyphens or underscores");
         }
         String passcode = field(fields, "passcode").strip();
         if (passcode.length() > PASSCODE
@@ -52,11 +56,11 @@ record CallQuestion(String call, String passcode, String guest) {
         return new CallQuestion(call, passcode, guest);
     }
 
-    /** The value of a field; empty when it is missing. */
+    /** Returns the value of a field, or the empty string if the field is missing. */
     static String field(Map<String, List<String>> fields, String name) {
         List<String> values = fields.getOrDefault(name, List.of(""));
         if (values.size() != 1) {
-            throw new IllegalArgumentException("there is one \"" + name + "\"");
+            throw new IllegalArgumentException("\"" + name + "\" must have exactly one value");
         }
         return values.get(0);
     }

@@ -15,7 +15,7 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
-/** Asks all call bridges whose call it is: each node asks those that are connected to it. Any thread. */
+/** Finds the call bridge that hosts a call. Each node queries the bridges that are connected to it. Thread-safe. */
 public final class CallSearch {
     private static final String SUBJECT = "calls";
 
@@ -24,10 +24,10 @@ public final class CallSearch {
     private final Bridges here;
 
     /**
-     * The call bridges of this node.
+     * The call bridges connected to this node.
      *
-     * @param connected their domains
-     * @param ask asks one of them in the name of its server
+     * @param connected supplies their domains
+     * @param ask sends an IQ request from the server to one of them
      */
     public record Bridges(
             Supplier<List<DomainJid>> connected, BiFunction<DomainJid, Element, CompletionStage<Iq>> ask) {}
@@ -43,14 +43,16 @@ public final class CallSearch {
                                 answers.stream().map(BridgeAnswer::row).toList())));
     }
 
-    /** What all say, the answer that counts most first. Does not fail: who does not answer is among them. */
+    /**
+     * Returns all responses in order of precedence. It never fails: a missing response is included as {@code SILENT}.
+     */
     CompletionStage<List<BridgeAnswer>> ask(CallQuestion question) {
         byte[] asked = TextRows.encode(List.of(question.row()));
         List<CompletionStage<List<BridgeAnswer>>> nodes = new ArrayList<>();
         ClusterStatus now = status.get();
         for (Peer node : now.peers()) {
             if (!node.up()) {
-                continue; // its call bridges go to another node
+                continue; // Its call bridges reconnect to another node.
             }
             nodes.add(
                     node.id().equals(now.self())

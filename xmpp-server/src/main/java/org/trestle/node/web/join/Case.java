@@ -3,12 +3,15 @@ package org.trestle.node.web.join;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
-/** The number that a guest reads out and the operator looks for in the log: without signs that are taken for others. */
+/**
+ * A reference number that a guest can read aloud and an operator can search for in the log. It avoids characters that
+ * are easily confused.
+ */
 record Case(String text) {
     private static final String SIGNS = "23456789ACDEFGHJKMNPQRTVWXYZ";
     private static final Pattern FORM = Pattern.compile("[2-9A-Z]{2}-[2-9A-Z]{4}");
 
-    /** Throws IllegalArgumentException in words. */
+    /** @throws IllegalArgumentException with a message for the client, if the format is invalid */
     Case {
         if (!FORM.matcher(text).matches()) {
             throw new IllegalArgumentException("a case number looks like K7-4F2A");

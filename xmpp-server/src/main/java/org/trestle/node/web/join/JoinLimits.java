@@ -7,12 +7,15 @@ import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.Attempts;
 import org.trestle.auth.attempts.Budget;
 
-/** How often one address may ask for a call: guessing is slow, and an office that joins at nine is not held up. Any thread. */
+/**
+ * Rate limits join requests per address. The limits make guessing slow but let a whole office join at once.
+ * Thread-safe.
+ */
 final class JoinLimits {
-    /** Calls that were not found, of one address. */
+    /** The limit per address for requests with a wrong call ID or passcode. */
     static final Budget WRONG = new Budget(20, Duration.ofSeconds(30));
 
-    /** All questions of one address, those that were answered well too: each makes an account. */
+    /** The limit per address for all requests, including successful ones, each of which creates an account. */
     static final Budget ALL = new Budget(200, Duration.ofSeconds(10));
 
     private static final int REMEMBERED = 50_000;
@@ -20,12 +23,14 @@ final class JoinLimits {
     private final Attempts attempts;
 
     JoinLimits(LongSupplier nanoTime) {
-        // Nobody is kept out because of what others do.
+        // There is no global limit, so that requests from other addresses cannot lock a guest out.
         Budget everybody = new Budget(Integer.MAX_VALUE, Duration.ofNanos(1));
         this.attempts = new Attempts(new AttemptLimits(WRONG, ALL, everybody, REMEMBERED), nanoTime);
     }
 
-    /** A question from an address; {@code take} counts it, and says whether it is one too many. */
+    /**
+     * Starts an attempt from an address. {@code take} counts the attempt and returns whether it is within the limit.
+     */
     Attempts.Try begin(InetAddress peer) {
         return attempts.begin(peer);
     }

@@ -23,11 +23,11 @@ import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.node.web.body.JsonRoute;
 
 /**
- * {@code /api/join}: finds the call bridge of a call and makes an account for the guest. A guest who is not let in learns one of
- * few causes and a case number; the log has the true cause under the same number.
+ * Serves {@code /api/join}, which finds the call bridge that hosts a call and creates a guest account. A rejected guest
+ * receives only a generic cause and a case number; the log records the exact cause under that number.
  */
 public final class JoinRoute implements JsonRoute {
-    /** How long a guest's account lasts. */
+    /** The lifetime of a guest account. */
     static final Duration LIFE = Duration.ofHours(12);
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinRoute.class);
@@ -118,9 +118,10 @@ public final class JoinRoute implements JsonRoute {
         return accounts.addGuest(guest, password, end).handle((account, failed) -> {
             if (failed != null) {
                 Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-                return refuse(request, number, Refusal.SERVICE, "no account for the guest: " + cause.getMessage());
+                return refuse(
+                        request, number, Refusal.SERVICE, "could not create the guest account: " + cause.getMessage());
             }
-            LOG.info("join case={} peer={}: {} may come into {}", number, peer(request), guest, call.call());
+            LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call.call());
             return JsonAnswer.of(HttpResponseStatus.OK, json -> {
                 json.writeBooleanField("success", true);
                 json.writeStringField("case", number.toString());
@@ -144,7 +145,7 @@ public final class JoinRoute implements JsonRoute {
 
     /** This has its own log statement, so that the log's rate limit for it does not hide the causes of other refusals. */
     private static HttpAnswer rateLimited(HttpRequest request, Case number) {
-        LOG.warn("join case={} peer={} refused: it has asked more often than one address may", number, peer(request));
+        LOG.warn("join case={} peer={} refused: it has asked more often than the rate limit per address allows", number, peer(request));
         return response(number, Refusal.TOO_OFTEN);
     }
 

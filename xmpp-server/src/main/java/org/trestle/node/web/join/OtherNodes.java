@@ -5,14 +5,14 @@ import java.util.function.Supplier;
 import org.trestle.net.http.HttpRequest;
 
 /**
- * Where a browser goes on when this node is gone. Nodes are expected to serve HTTPS on the same port, which is the one that the
- * browser has come by.
+ * The nodes to which a browser can fail over. All nodes are assumed to serve HTTPS on the port that the browser used
+ * for this one.
  *
- * @param hosts names or addresses of the other nodes that are up
+ * @param hosts supplies the names or addresses of the other nodes that are up
  */
 public record OtherNodes(Supplier<List<String>> hosts) {
 
-    /** Hosts with their ports, as they stand in a URL. */
+    /** Returns each host with its port, formatted for use in a URL. */
     public List<String> seenFrom(HttpRequest request) {
         String asked = request.host();
         int colon = asked.indexOf(':', asked.indexOf(']') + 1);

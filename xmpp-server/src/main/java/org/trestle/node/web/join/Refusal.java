@@ -5,15 +5,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Why a guest is not let in, as far as guests may know: whether a call exists, those learn who may come in. */
+/**
+ * The reason for a rejection that is disclosed to a guest. It reveals that a call exists only to guests who know the
+ * passcode.
+ */
 enum Refusal {
-    /** No such call, or another passcode. */
-    CALL(404, "no call is opened by this ID and this passcode"),
-    /** Nobody else fits in. */
-    FULL(409, "as many people as fit are in this call"),
-    /** The address has asked too often. */
+    /** The call does not exist, or the passcode is wrong. */
+    CALL(404, "the call ID or the passcode is wrong"),
+    /** The call is full. */
+    FULL(409, "this call is full"),
+    /** The address has exceeded its rate limit. */
     TOO_OFTEN(429, "too many attempts came from this address; wait a minute"),
-    /** Nobody can say now. */
+    /** The call cannot be looked up or joined at the moment. */
     SERVICE(503, "calls cannot be joined at the moment");
 
     private final int status;
@@ -28,7 +31,7 @@ enum Refusal {
         return HttpResponseStatus.valueOf(status);
     }
 
-    /** What programs tell it by. */
+    /** Returns the machine-readable cause. */
     String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -37,7 +40,7 @@ enum Refusal {
         return told;
     }
 
-    /** @param answers without a welcome, the one that counts most first */
+    /** @param answers the responses in order of precedence, none of which admits the guest */
     static Refusal of(List<BridgeAnswer> answers) {
         if (answers.isEmpty()) {
             return SERVICE;
@@ -49,10 +52,10 @@ enum Refusal {
         };
     }
 
-    /** The true cause, for the operator. */
+    /** Returns the exact cause, for the log. */
     static String words(CallQuestion asked, List<BridgeAnswer> answers) {
         if (answers.isEmpty()) {
-            return "no call bridge is connected (\"xmpp callbridge list\" has those that may)";
+            return "no call bridge is connected (\"xmpp callbridge list\" shows the configured ones)";
         }
         BridgeAnswer first = answers.get(0);
         return switch (first.kind()) {
@@ -61,7 +64,7 @@ enum Refusal {
                         + (asked.passcode().isEmpty() ? "missing" : "wrong");
             case FULL -> first.bridge() + " has the call " + asked.call() + ", and it is full";
             case SILENT ->
-                "nobody knows whose call " + asked.call() + " is: "
+                "cannot determine which call bridge hosts the call " + asked.call() + ": "
                         + answers.stream()
                                 .filter(answer -> answer.kind() == BridgeAnswer.Kind.SILENT)
                                 .map(answer -> answer.bridge() + ": " + answer.words())

@@ -6,40 +6,42 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Why a guest who was let in did not get into the call, as the page has found out in the browser.
+ * A browser's report of why an admitted guest failed to join the call.
  *
- * @param words for the operator
+ * @param words the description for the log
  */
 record Trouble(Case number, String words) {
-    /** Where the page tells it. */
+    /** The path to which the page posts the report. */
     static final String PATH = "/api/join/trouble";
 
     private static final Pattern CODE = Pattern.compile("[0-9]{1,4}");
     private static final Map<String, String> CAUSES = Map.of(
             "network",
-            "the guest's browser got an answer from no relay, by UDP, TCP or TLS; a firewall is in between, or no relay runs"
-                    + " (\"turn status\")",
+            "the guest's browser could not reach any relay over UDP, TCP or TLS; a firewall "
+                    + "blocks them, or no relay is running (\"turn status\")",
             "relay",
-            "the relays refused the guest's credentials (\"turn status\" has the refusals and their causes); code",
+            "the relays refused the guest's credentials (\"turn status\" shows the refusals and "
+                    + "their causes); code",
             "login",
-            "the guest's browser could not log in at /xmpp-websocket; if a proxy is in front, it has to pass WebSocket on",
+            "the guest's browser could not log in at /xmpp-websocket; a reverse proxy, if there "
+                    + "is one, must forward WebSocket connections",
             "bridge",
-            "the call bridge did not let the guest in after it had said that it would",
+            "the call bridge admitted the guest but then did not let the guest join",
             "media",
-            "two people in the call could not reach each other, though relays answer; the port range of the relays may be"
-                    + " closed between nodes");
+            "two participants could not reach each other although the relays respond; the relay "
+                    + "port range may be blocked between nodes");
 
-    /** Throws IllegalArgumentException in words. */
+    /** @throws IllegalArgumentException with a message for the client, if the report is invalid */
     static Trouble of(Map<String, List<String>> fields) {
         String cause = CallQuestion.field(fields, "cause");
         String known = CAUSES.get(cause);
         if (known == null) {
             throw new IllegalArgumentException(
-                    "\"cause\" is one of " + String.join(", ", new TreeSet<>(CAUSES.keySet())));
+                    "\"cause\" must be one of " + String.join(", ", new TreeSet<>(CAUSES.keySet())));
         }
         String code = CallQuestion.field(fields, "code");
         if (!code.isEmpty() && !CODE.matcher(code).matches()) {
-            throw new IllegalArgumentException("\"code\" is a number");
+            throw new IllegalArgumentException("\"code\" must be a number");
         }
         return new Trouble(
                 new Case(CallQuestion.field(fields, "case")),

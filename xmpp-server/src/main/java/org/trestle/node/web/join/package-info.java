@@ -1,4 +1,7 @@
-/** How a guest gets into a call: who hosts it, and an account for the guest. The manual is {@code docs/reference/call-bridges.md}. */
+/**
+ * Guest access to calls: finds the call bridge that hosts a call and creates a guest account. See
+ * {@code docs/reference/call-bridges.md}.
+ */
 @NullMarked
 package org.trestle.node.web.join;
 

@@ -25,7 +25,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** Lets in who may come in, and nobody else. Any thread. */
+/** Authenticates and authorizes administrative HTTP requests. Thread-safe. */
 public final class Administrators {
     private static final String BASIC = "basic ";
 
@@ -35,12 +35,12 @@ public final class Administrators {
     private final PageSessions sessions;
 
     /**
-     * What it works with.
+     * The dependencies.
      *
-     * @param tables where all nodes know who is logged in
-     * @param serving whether this node has a majority
-     * @param mechanisms those of port 5222, whose limits count here, too
-     * @param domain of administrators who write no domain behind their names; null while there is none
+     * @param tables stores the login sessions for all nodes
+     * @param serving whether this node has a quorum
+     * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
+     * @param domain the default domain for user names without one; supplies null until a domain is set
      */
     public record Parts(
             Tables tables,
@@ -58,13 +58,13 @@ public final class Administrators {
         this.sessions = new PageSessions(with.tables(), with.serving(), with.clock());
     }
 
-    /** What {@code then} answers to those who may do what is asked for; everybody else hears why not. */
+    /** Runs {@code then} if the caller has the required permission, and returns an error response otherwise. */
     public CompletionStage<HttpAnswer> only(
             HttpRequest request, Verb.Right needed, Function<Caller, CompletionStage<HttpAnswer>> then) {
         return only(request, needed, "log in as an administrator", then);
     }
 
-    /** @param otherwise what those are told who show nothing to be let in for */
+    /** @param otherwise the error message for a request without credentials */
     public CompletionStage<HttpAnswer> only(
             HttpRequest request,
             Verb.Right needed,
@@ -85,12 +85,12 @@ public final class Administrators {
         if (token != null) {
             Caller caller = loggedIn(token);
             return caller == null
-                    ? HttpRoute.now(Passwords.missing(request, "this session is over; log in again"))
+                    ? HttpRoute.now(Passwords.missing(request, "this session has expired; log in again"))
                     : admitted.apply(caller);
         }
         String[] typed = basic(authorization == null ? "" : authorization);
         return typed.length < 2
-                ? HttpRoute.now(Passwords.missing(request, "the header Authorization is not of the scheme Basic"))
+                ? HttpRoute.now(Passwords.missing(request, "the Authorization header must use the Basic scheme"))
                 : check(request, typed[0], typed[1], admitted);
     }
 
@@ -102,19 +102,21 @@ public final class Administrators {
                     ? then.apply(caller)
                     : HttpRoute.now(JsonAnswer.error(
                             HttpResponseStatus.FORBIDDEN,
-                            account + " is no administrator; \"xmpp admin add " + account
-                                    + "\" on the console of a node makes one"));
+                            account + " is not an administrator; to make it one, run \"xmpp admin add " + account
+                                    + "\" on the console of a node"));
         });
     }
 
     private static HttpAnswer onlyLooks(Caller caller) {
         return JsonAnswer.error(
                 HttpResponseStatus.FORBIDDEN,
-                caller.name() + " may look, and not change anything or see secrets: its role is "
+                caller.name() + " has read-only access and cannot make changes or see secrets: its role is "
                         + caller.role().word());
     }
 
-    /** Name and password; fewer parts when it is something else. */
+    /**
+     * Returns the user name and password, or fewer than two elements if the header is not valid Basic authentication.
+     */
     private static String[] basic(String authorization) {
         if (!authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             return new String[0];
@@ -128,7 +130,7 @@ public final class Administrators {
         }
     }
 
-    /** Begins a session; its cookie is in the answer. */
+    /** Starts a session and sets its cookie in the response. */
     CompletionStage<HttpAnswer> logIn(HttpRequest request, String user, String password) {
         if (Origins.isForeign(request, false)) {
             return HttpRoute.now(foreign());
@@ -137,7 +139,7 @@ public final class Administrators {
             if (caller.role() == Operator.Role.API) {
                 return HttpRoute.now(JsonAnswer.error(
                         HttpResponseStatus.FORBIDDEN,
-                        caller.name() + " is for programs, which send its password with each request"));
+                        caller.name() + " is an API account and must send its password with each request"));
             }
             journal.admitted(request.client(), caller.name(), request.secure());
             return sessions.begin(caller.name(), callers.print(caller.name()))
@@ -146,21 +148,21 @@ public final class Administrators {
                                 if (!begun.everywhere()) {
                                     json.writeStringField(
                                             "note",
-                                            "the other nodes cannot be told now, so you are logged in on this node only");
+                                            "the session could not be replicated, so you are logged in on this node only");
                                 }
                             })
                             .with(HttpHeaderNames.SET_COOKIE, cookie(request, begun.token(), PageSessions.LIFE)));
         });
     }
 
-    /** Who somebody is, for the page that he looks at. */
+    /** Writes the caller's name and role for the web page. */
     static void tell(Caller caller, JsonGenerator json) throws IOException {
         json.writeBooleanField("success", true);
         json.writeStringField("user", caller.name());
         json.writeStringField("role", caller.role().word());
     }
 
-    /** Ends the session of the request, if it has one. */
+    /** Ends the request's session, if there is one. */
     CompletionStage<HttpAnswer> logOut(HttpRequest request) {
         String token = token(request);
         if (token == null) {
@@ -177,16 +179,22 @@ public final class Administrators {
                 .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
     }
 
-    /** The browser has lost the cookie then, but whoever has copied it could go on. */
+    /**
+     * Reports a logout that was not committed. The browser discards the cookie, but a copy of it would remain valid.
+     */
     private static HttpAnswer forgotten(HttpRequest request) {
         return JsonAnswer.error(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
-                        "this browser is logged out, but the cluster could not write that down; the session ends after "
-                                + PageSessions.LIFE.toHours() + " hours, or at once with a new password")
+                        "this browser is logged out, but the cluster could not record the logout; the "
+                                + "session expires after " + PageSessions.LIFE.toHours()
+                                + " hours, or immediately if you change the password")
                 .with(HttpHeaderNames.SET_COOKIE, cookie(request, "", Duration.ZERO));
     }
 
-    /** Whoever began a session, as long as he may come in and has the password that he had then. */
+    /**
+     * Returns the session's owner, or null if the session has ended, the account has lost access or its password has
+     * changed.
+     */
     private @Nullable Caller loggedIn(String token) {
         PageSessions.Session session = sessions.find(token);
         return session == null || !callers.print(session.jid()).equals(session.password())
@@ -197,7 +205,7 @@ public final class Administrators {
     private static HttpAnswer foreign() {
         return JsonAnswer.error(
                 HttpResponseStatus.FORBIDDEN,
-                "a page of another address may have sent this; programs add the header \"X-Trestle: 1\"");
+                "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"");
     }
 
     private static @Nullable String token(HttpRequest request) {
@@ -215,7 +223,10 @@ public final class Administrators {
                 + "; Secure; HttpOnly; SameSite=Strict";
     }
 
-    /** Browsers show a cookie to all ports of a host, where there may be another node on each. */
+    /**
+     * Returns the cookie name. It includes the port because browsers send a cookie to all ports of a host, each of
+     * which may belong to a different node.
+     */
     private static String name(HttpRequest request) {
         String host = request.host();
         int port = host.lastIndexOf(':');

@@ -4,9 +4,9 @@ import org.trestle.auth.accounts.Operator;
 import org.trestle.node.console.Verb;
 
 /**
- * Somebody who was let in.
+ * An authenticated caller.
  *
- * @param name a bare Jid, or the name of an account without XMPP
+ * @param name a bare JID, or the name of an operator account (an account without XMPP)
  */
 public record Caller(String name, Operator.Role role) {
 

@@ -9,13 +9,13 @@ import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramKeys;
 
 /**
- * Everybody who may come in: administrators among the users, and accounts without XMPP.
+ * Looks up the accounts with administrative access: XMPP users who are administrators, and operator accounts.
  *
- * @param passwords of both
+ * @param passwords the credentials of both kinds of account
  */
 public record Callers(Accounts accounts, Operators operators, Credentials passwords) {
 
-    /** Whoever this account belongs to; null when it may not come in. */
+    /** Returns the caller for an account, or null if the account has no administrative access. */
     @Nullable
     Caller find(String account) {
         if (account.indexOf('@') >= 0) {
@@ -25,7 +25,10 @@ public record Callers(Accounts accounts, Operators operators, Credentials passwo
         return operator == null ? null : new Caller(operator.name(), operator.role());
     }
 
-    /** What is another one after each change of the password, for each has a new salt; also when the account is made anew. */
+    /**
+     * Returns a value that changes whenever the password is changed or the account is recreated, because each generates
+     * a new salt.
+     */
     String print(String account) {
         ScramKeys keys = passwords.keys(account);
         return keys == null ? "" : HexFormat.of().formatHex(keys.sha256().salt());

@@ -12,7 +12,7 @@ import org.trestle.node.web.body.BodyFields;
 import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.node.web.body.JsonRoute;
 
-/** {@code /api/login} and {@code /api/logout}, for pages. */
+/** Serves {@code /api/login} and {@code /api/logout} for the web pages. */
 public final class LoginRoute implements JsonRoute {
     private static final String LOGIN = "/api/login";
     private static final String LOGOUT = "/api/logout";
@@ -61,8 +61,8 @@ public final class LoginRoute implements JsonRoute {
         List<String> user = fields.getOrDefault("user", List.of());
         List<String> password = fields.getOrDefault("password", List.of());
         if (user.size() != 1 || password.size() != 1) {
-            return HttpRoute.now(
-                    JsonAnswer.error(HttpResponseStatus.BAD_REQUEST, "a log-in has one \"user\" and one \"password\""));
+            return HttpRoute.now(JsonAnswer.error(
+                    HttpResponseStatus.BAD_REQUEST, "a login requires exactly one \"user\" and one \"password\""));
         }
         return administrators.logIn(request, user.get(0), password.get(0));
     }

@@ -4,16 +4,19 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.Set;
 import org.trestle.net.http.HttpRequest;
 
-/** Tells requests that a page of somebody else may have made a browser send. */
+/** Detects cross-site request forgery (CSRF). */
 final class Origins {
-    /** Our pages send it with the value 1. A foreign page would need our leave for it (CORS), which nobody gets. */
+    /**
+     * Trestle's pages send this header with the value 1. A page from another origin would need CORS permission, which
+     * is never granted.
+     */
     static final String OURS = "x-trestle";
 
     private static final Set<String> LOOKING = Set.of("GET", "HEAD");
 
     private Origins() {}
 
-    /** @param byItself whether the browser alone has added what the request is admitted for, as it does with cookies */
+    /** @param byItself whether the browser attached the credentials automatically, as it does with cookies */
     static boolean isForeign(HttpRequest request, boolean byItself) {
         if (LOOKING.contains(request.method()) || "1".equals(request.header(OURS))) {
             return false;

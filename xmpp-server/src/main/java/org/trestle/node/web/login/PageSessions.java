@@ -26,20 +26,20 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Who is logged in with a browser, on all nodes. Kept by a hash of what the browser shows. While nothing can be written, for
- * want of a quorum, a new session is known on this node only, so that people can see what is wrong. Any thread.
+ * Stores the login sessions of browsers for all nodes, keyed by a hash of the session token. Without a quorum, a new
+ * session is stored only on this node, so that operators can still log in to diagnose the problem. Thread-safe.
  */
 final class PageSessions {
-    /** Long enough for a working day. */
+    /** The session lifetime, long enough for a working day. */
     static final Duration LIFE = Duration.ofHours(12);
 
-    /** One more ends the oldest. */
+    /** The maximum number of sessions. At the limit, the oldest session is ended. */
     static final int MOST = 1000;
 
-    /** One more of the same account ends its oldest, so that nobody ends those of others. */
+    /** The maximum number of sessions per account, so that one account cannot evict the sessions of others. */
     static final int OF_ACCOUNT = 50;
 
-    /** Key: the hash. The dot keeps it out of comparisons between clusters. */
+    /** The table of sessions by token hash. The leading dot excludes it from comparisons between clusters. */
     static final String TABLE = ".page-sessions";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -49,27 +49,27 @@ final class PageSessions {
     private final BooleanSupplier serving;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, Session> here = new LinkedHashMap<>(); // the oldest first, which ends first
+    private final Map<String, Session> here = new LinkedHashMap<>(); // in expiry order
 
     /**
-     * One of them.
+     * A login session.
      *
-     * @param jid the account: a bare Jid, or a name
-     * @param password what is another one after each change of the account's password
+     * @param jid the account, as a bare JID or an operator name
+     * @param password a value that changes whenever the account's password changes
      */
     record Session(String jid, String password, Instant end) {}
 
     private record Kept(String key, Session session) {}
 
     /**
-     * What a new session is known by.
+     * A newly created session.
      *
-     * @param token what the browser has to show
-     * @param everywhere whether other nodes know it, too
+     * @param token the token that the browser must present
+     * @param everywhere whether the session was replicated to the other nodes
      */
     record Begun(String token, boolean everywhere) {}
 
-    /** @param serving whether this node has a majority, without which nothing is written */
+    /** @param serving whether this node has a quorum, which is required for writes */
     PageSessions(Tables tables, BooleanSupplier serving, InstantSource clock) {
         this.tables = tables;
         this.serving = serving;
@@ -87,7 +87,7 @@ final class PageSessions {
                 .exceptionally(unwritten -> beginHere(session));
     }
 
-    /** The new session, and the end of those that are over or too many. */
+    /** Returns a change that adds the new session and deletes expired and surplus sessions. */
     private Change begun(String key, Session session) {
         Change.Builder change = Change.of().put(TABLE, key, encode(session));
         List<Kept> others = new ArrayList<>();
@@ -119,7 +119,7 @@ final class PageSessions {
         return other.session().jid().equals(session.jid());
     }
 
-    /** With a token of its own: the other one may still be written, later than anybody waits for. */
+    /** Creates a local session. It gets a new token because a commit that timed out may still be applied later. */
     private Begun beginHere(Session session) {
         String token = token();
         synchronized (here) {
@@ -132,7 +132,7 @@ final class PageSessions {
         return new Begun(token, false);
     }
 
-    /** The session of whoever shows this, or null. */
+    /** Returns the unexpired session for a token, or null. */
     @Nullable
     Session find(String token) {
         String key = key(token);
@@ -148,7 +148,7 @@ final class PageSessions {
         return found == null || isOver(found) ? null : found;
     }
 
-    /** Completes when no node that can be reached knows it any more. */
+    /** Ends a session. The result completes when all reachable nodes have removed it. */
     CompletionStage<Void> end(String token) {
         String key = key(token);
         synchronized (here) {
@@ -171,7 +171,7 @@ final class PageSessions {
         });
     }
 
-    /** Null when it cannot be read: nobody is let in by a damaged row. */
+    /** Returns null for an unreadable row, so that a corrupt row never grants access. */
     private static @Nullable Session decode(Row row) {
         try {
             return FORMAT.read(
@@ -187,7 +187,7 @@ final class PageSessions {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(octets);
     }
 
-    /** How long a look-up takes tells nothing of a token that is looked up by its hash. */
+    /** Hashes a token, so that the timing of a lookup reveals nothing about valid tokens. */
     private static String key(String token) {
         try {
             return HexFormat.of()

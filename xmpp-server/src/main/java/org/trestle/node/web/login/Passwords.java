@@ -26,14 +26,14 @@ import org.trestle.node.web.body.JsonAnswer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** Checks passwords with the mechanism PLAIN, as streams do: so they share its threads, its limits and its journal. */
+/** Verifies passwords through SASL PLAIN, and so shares the threads, rate limits and login journal of XMPP streams. */
 final class Passwords {
     private final SaslMechanisms mechanisms;
     private final Operators operators;
     private final Supplier<@Nullable String> domain;
     private final LoginWatch journal;
 
-    /** Being checked now: a script that asks many things at once shows the same each time, which is one login, not many. */
+    /** The verifications in flight. Concurrent requests with the same credentials count as one login. */
     private final Map<Shown, CompletableFuture<SaslStep>> asked = new ConcurrentHashMap<>();
 
     private record Shown(InetAddress from, String domain, String local, String password) {
@@ -43,7 +43,7 @@ final class Passwords {
         }
     }
 
-    /** @param domain of users who write no domain behind their names */
+    /** @param domain the default domain for user names without one */
     Passwords(SaslMechanisms mechanisms, Operators operators, Supplier<@Nullable String> domain, LoginWatch journal) {
         this.mechanisms = mechanisms;
         this.operators = operators;
@@ -52,8 +52,9 @@ final class Passwords {
     }
 
     /**
-     * What {@code then} answers to the account when the password is right; else why it is not taken. A name alone is that of an
-     * account without XMPP, and when there is none, that of a user of the primary domain.
+     * Calls {@code then} with the account if the password is correct, and returns an error response otherwise. A name
+     * without a domain refers to the operator account of that name if there is one, and otherwise to a user of the
+     * primary domain.
      */
     CompletionStage<HttpAnswer> check(
             HttpRequest request, String user, String password, Function<String, CompletionStage<HttpAnswer>> then) {
@@ -69,7 +70,7 @@ final class Passwords {
         });
     }
 
-    /** Empty for accounts without XMPP. */
+    /** Returns the domain for a bare name, or the empty string for an operator account. */
     private String home(String name) {
         String primary = operators.find(name) == null ? domain.get() : null;
         return primary == null ? "" : primary;
@@ -110,8 +111,8 @@ final class Passwords {
     }
 
     /**
-     * To whoever has not logged in. Scripts are told how; a browser would show a window of its own for that, so our pages,
-     * which have a form, are not.
+     * Returns a 401 response. The WWW-Authenticate header is omitted for Trestle's own pages, which have a login form,
+     * because it would make the browser open a password dialog.
      */
     static HttpAnswer missing(HttpRequest request, String why) {
         HttpAnswer answer = JsonAnswer.error(HttpResponseStatus.UNAUTHORIZED, why);

@@ -1,26 +1,28 @@
 /**
- * Who may do what over HTTP: the users that {@code xmpp admin add} names everything, accounts without XMPP what their role
- * says, others nothing but what is open to everybody. A route lets them in with
+ * Authentication and authorization for HTTP. Users added with {@code xmpp admin add} have full access, operator
+ * accounts have the access of their role, and all others can use only the public routes. A route restricts access with
  * {@link org.trestle.node.web.login.Administrators#only}.
  *
- * <p><b>Scripts</b> send basic authentication (RFC 7617) with each request: the name of an account without XMPP, a Jid, or its
- * local part in the primary domain, and the password. It is checked as on port 5222, under the same limits.
+ * <b>Scripts</b> send Basic authentication (RFC 7617) with each request. The user name is an operator account, a JID,
+ * or the local part of a JID in the primary domain. The password is verified as on the client port, under the same rate
+ * limits.
  *
- * <p><b>Pages</b> log in once:
+ * <b>Pages</b> log in once:
  *
  * <ul>
- *   <li>{@code POST /api/login} with {@code user} and {@code password}, as JSON object or form, answers 200,
- *       {@code {"success":true,"user":"admin@example.com","role":"admin"}} and a cookie that scripts cannot read. The session is
- *       over after 12 hours, with {@code POST /api/logout}, when the password changes, and when the account goes or may come in
- *       no longer. It is known on all nodes; when it began without a quorum it is known on one, and {@code note} says so.
- *   <li>{@code GET /api/login} answers the same to who is logged in, and 401 to others.
- *   <li>Each request of a page has the header {@code X-Trestle: 1}. Without it (or the header {@code Origin} with our own
- *       address) a request that changes something is refused, because the page of somebody else could have sent it; and
- *       with it no browser opens a window of its own to ask for a password.
+ * <li>{@code POST /api/login} takes {@code user} and {@code password} as a JSON object or a form. It returns 200,
+ *     {@code {"success":true,"user":"admin@example.com","role":"admin"}} and an HttpOnly cookie. The session ends after
+ *     12 hours, on {@code POST /api/logout}, when the password changes, or when the account is deleted or loses access.
+ *     It is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
+ * <li>{@code GET /api/login} returns the same object to a caller who is logged in, and 401 otherwise.
+ * <li>Every request from a page has the header {@code X-Trestle: 1}. A modifying request without this header or a
+ *     same-origin {@code Origin} header is rejected as possible CSRF. The header also suppresses the browser's password
+ *     dialog.
  * </ul>
  *
- * <p>Refusals are {@code {"success":false,"error":"..."}} with a sentence to show: 400 unreadable, 401 not logged in or wrong
- * password, 403 not with this account or from a foreign page, 429 too many failed logins, 503 busy.
+ * <p>Errors are {@code {"success":false,"error":"..."}} with a message for the user. The status is 400 for an invalid
+ * request, 401 for missing or wrong credentials, 403 for insufficient permissions or a cross-site request, 429 after
+ * too many failed logins, and 503 when the node is busy.
  */
 @NullMarked
 package org.trestle.node.web.login;

@@ -10,7 +10,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 import org.trestle.xmpp.xml.Element;
 
-/** {@code system/alarms}, of all nodes. */
+/** The {@code system/alarms} resource, which lists the alarms of all nodes. */
 final class AlarmList implements OlderRoute.Resource {
     private final AllAlarms alarms;
 

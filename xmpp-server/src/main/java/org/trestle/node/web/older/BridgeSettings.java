@@ -17,8 +17,8 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * {@code system/configuration/xmpp}: how a call bridge finds its XMPP server. This is that server, so whoever sets the name and
- * the secret of a call bridge here lets it connect.
+ * The {@code system/configuration/xmpp} resource. In the older product, it tells a call bridge how to reach its XMPP
+ * server. Trestle is that server, so setting a call bridge's name and secret here allows the bridge to connect.
  */
 final class BridgeSettings implements OlderRoute.Resource {
     static final String NAME = "xmpp";
@@ -67,7 +67,7 @@ final class BridgeSettings implements OlderRoute.Resource {
         return domain == null ? "" : domain;
     }
 
-    /** Everything is looked at before anything is changed. */
+    /** Validates all fields before it changes anything. */
     private void change(Map<String, String> form) throws FailureDetails, ConsoleException {
         for (String name : form.keySet()) {
             if (!FIELDS.contains(name)) {
@@ -76,11 +76,11 @@ final class BridgeSettings implements OlderRoute.Resource {
         }
         String address = form.getOrDefault(ADDRESS, "");
         if (!address.matches("[\\w.:\\[\\]-]{0,253}")) {
-            throw FailureDetails.parameter(ADDRESS, "valueInvalid", "this is no host");
+            throw FailureDetails.parameter(ADDRESS, "valueInvalid", "the value must be a host name or address");
         }
         if (!form.getOrDefault(UNIQUE_NAME, "").matches("[\\w-]{0,63}")) {
             throw FailureDetails.parameter(
-                    UNIQUE_NAME, "valueInvalid", "the name of a call bridge is a word such as cb1");
+                    UNIQUE_NAME, "valueInvalid", "the name of a call bridge must be a single word, such as cb1");
         }
         String fresh = freshDomain(form.get(DOMAIN));
         String bridge = form.getOrDefault(UNIQUE_NAME, kept(UNIQUE_NAME));
@@ -112,7 +112,7 @@ final class BridgeSettings implements OlderRoute.Resource {
         }
         if (bridge.isEmpty()) {
             throw FailureDetails.parameter(
-                    UNIQUE_NAME, "valueMissing", "a secret belongs to the call bridge of this name");
+                    UNIQUE_NAME, "valueMissing", "a secret requires the name of its call bridge");
         }
         try {
             return Secret.of(text);
@@ -121,7 +121,10 @@ final class BridgeSettings implements OlderRoute.Resource {
         }
     }
 
-    /** The first domain may be set here; another one would cut off everybody who is in the present one. */
+    /**
+     * Returns the domain to set, or null if it is unchanged. Only the first domain can be set here, because a change
+     * would disconnect all users of the current one.
+     */
     private @Nullable String freshDomain(@Nullable String text) throws FailureDetails {
         String present = domain();
         if (text == null || text.equalsIgnoreCase(present)) {
@@ -131,12 +134,12 @@ final class BridgeSettings implements OlderRoute.Resource {
             throw FailureDetails.parameter(
                     DOMAIN,
                     "valueInvalid",
-                    "this server's domain is " + present + "; \"xmpp domain\" on its console sets another");
+                    "this server's domain is " + present + "; to change it, run \"xmpp domain\" on the console");
         }
         try {
             return DomainName.of(text);
         } catch (IllegalArgumentException notValid) {
-            throw FailureDetails.parameter(DOMAIN, "valueInvalid", "this is no domain, such as example.com");
+            throw FailureDetails.parameter(DOMAIN, "valueInvalid", "the value must be a domain, such as example.com");
         }
     }
 }

@@ -7,7 +7,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.Printable;
 import org.trestle.xmpp.xml.Element;
 
-/** What is answered with {@code failureDetails}. */
+/** An error that is returned as a {@code failureDetails} element. */
 final class FailureDetails extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -20,12 +20,13 @@ final class FailureDetails extends Exception {
         this.detail = detail;
     }
 
-    /** There is nothing of this id, or at this address. */
+    /** Returns the error for an unknown ID or path. */
     static FailureDetails unrecognized() {
-        return new FailureDetails(HttpResponseStatus.NOT_FOUND, Xml.of("unrecognizedObject"), "there is nothing here");
+        return new FailureDetails(
+                HttpResponseStatus.NOT_FOUND, Xml.of("unrecognizedObject"), "there is no such resource");
     }
 
-    /** A field that is not right; {@code error} is a word for programs. */
+    /** Returns the error for an invalid field. {@code error} is the machine-readable code. */
     static FailureDetails parameter(String name, String error, String message) {
         return new FailureDetails(
                 HttpResponseStatus.BAD_REQUEST,
@@ -57,7 +58,7 @@ final class FailureDetails extends Exception {
         return new FailureDetails(HttpResponseStatus.SERVICE_UNAVAILABLE, Xml.of("databaseNotReady"), message);
     }
 
-    /** The word for scripts comes first, then the sentence for people. */
+    /** Returns the response, with the machine-readable element first and the description after it. */
     HttpAnswer answer() {
         return Xml.answer(
                 status,

@@ -11,13 +11,13 @@ import org.trestle.node.web.body.BodyFields;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A request of an administrator.
+ * An authenticated {@code /api/v1} request.
  *
- * @param path what follows {@code /api/v1/}, in parts
- * @param form its body
+ * @param path the path segments after {@code /api/v1/}
+ * @param form the fields of the body
  */
 record OlderRequest(HttpRequest request, List<String> path, Map<String, String> form) {
-    /** The most of a list in one answer. */
+    /** The maximum number of list items in one response. */
     private static final int MOST = 50;
 
     static OlderRequest of(HttpRequest request, String below) throws FailureDetails {
@@ -26,7 +26,8 @@ record OlderRequest(HttpRequest request, List<String> path, Map<String, String> 
             for (Map.Entry<String, List<String>> field :
                     BodyFields.form(request).entrySet()) {
                 if (field.getValue().size() != 1) {
-                    throw FailureDetails.parameter(field.getKey(), "duplicateParameter", "a field has one value");
+                    throw FailureDetails.parameter(
+                            field.getKey(), "duplicateParameter", "a field must have only one value");
                 }
                 form.put(field.getKey(), field.getValue().get(0));
             }
@@ -41,9 +42,9 @@ record OlderRequest(HttpRequest request, List<String> path, Map<String, String> 
     }
 
     /**
-     * A list, as far as {@code filter}, {@code offset} and {@code limit} of the query want it.
+     * Returns the part of a list that the {@code filter}, {@code offset} and {@code limit} parameters select.
      *
-     * @param text what is searched for the filter
+     * @param text returns the text of an item that the filter is matched against
      */
     <T> Element.Builder list(String name, List<T> all, Function<T, String> text, Function<T, Element> element)
             throws FailureDetails {
@@ -65,7 +66,7 @@ record OlderRequest(HttpRequest request, List<String> path, Map<String, String> 
             return otherwise;
         }
         if (!text.matches("\\d{1,9}")) {
-            throw FailureDetails.parameter(name, "valueInvalid", "a number from 0 on is wanted");
+            throw FailureDetails.parameter(name, "valueInvalid", "the value must be a non-negative integer");
         }
         return Integer.parseInt(text);
     }

@@ -21,7 +21,7 @@ import org.trestle.node.web.api.Desk;
 import org.trestle.node.web.login.Administrators;
 import org.trestle.turn.journal.Printable;
 
-/** {@code /api/v1/…}, for administrators. */
+/** Serves {@code /api/v1/…} to administrators. */
 public final class OlderRoute implements HttpRoute {
     static final String PREFIX = "/api/v1/";
 
@@ -32,7 +32,7 @@ public final class OlderRoute implements HttpRoute {
     private final Desk desk;
     private final Map<String, Resource> resources;
 
-    /** What it works with. */
+    /** The dependencies of the API. */
     public record Parts(
             Cluster cluster,
             SharedSettings settings,
@@ -41,7 +41,7 @@ public final class OlderRoute implements HttpRoute {
             AllAlarms alarms,
             Supplier<Instant> clock) {}
 
-    /** What is at one address and below; may block. */
+    /** Handles one path and the paths below it. It may block. */
     interface Resource {
         HttpAnswer answer(OlderRequest request) throws FailureDetails, ConsoleException;
     }
@@ -86,9 +86,9 @@ public final class OlderRoute implements HttpRoute {
                         Printable.of(request.path()));
             }
             return desk.run(needed, () -> run(request))
-                    .exceptionally(
-                            full -> FailureDetails.busy("much is asked of this node already; try again in a moment")
-                                    .answer());
+                    .exceptionally(full -> FailureDetails.busy(
+                                    "too many requests are running on this node; try again in a moment")
+                            .answer());
         });
     }
 
@@ -111,6 +111,6 @@ public final class OlderRoute implements HttpRoute {
 
     static FailureDetails wrongMethod(OlderRequest request) {
         return FailureDetails.operation(
-                HttpResponseStatus.METHOD_NOT_ALLOWED, request.method() + " does nothing at this address");
+                HttpResponseStatus.METHOD_NOT_ALLOWED, request.method() + " is not allowed for this URL");
     }
 }

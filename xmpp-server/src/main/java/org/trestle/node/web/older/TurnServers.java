@@ -19,7 +19,7 @@ import org.trestle.node.turn.other.RelayCondition;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.xmpp.xml.Element;
 
-/** {@code turnServers}. */
+/** The {@code turnServers} resource, which manages external TURN servers. */
 final class TurnServers implements OlderRoute.Resource {
     static final String NAME = "turnServers";
 
@@ -94,7 +94,7 @@ final class TurnServers implements OlderRoute.Resource {
         return Xml.done().with("Location", OlderRoute.PREFIX + NAME + "/" + relay.id());
     }
 
-    /** One is enough: each counts for the other. */
+    /** Requires at least one of the two addresses, since each is the default for the other. */
     private static void needsAddress(Map<Field, String> values) throws FailureDetails {
         if (values.getOrDefault(Field.SERVER_ADDRESS, "").isEmpty()
                 && values.getOrDefault(Field.CLIENT_ADDRESS, "").isEmpty()) {
@@ -114,7 +114,7 @@ final class TurnServers implements OlderRoute.Resource {
                         given.getKey(), "unrecognizedParameter", "a TURN server has no such field");
             }
             if (!given.getValue().isEmpty() && !field.allows(given.getValue())) {
-                throw FailureDetails.parameter(field.word(), "valueInvalid", "this field cannot have this value");
+                throw FailureDetails.parameter(field.word(), "valueInvalid", "the value is not valid for this field");
             }
             fields.put(field, given.getValue());
         }

@@ -6,7 +6,7 @@ import org.trestle.net.http.HttpAnswer;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** Answers in XML. */
+/** Builds XML responses. */
 final class Xml {
     private static final String HEAD = "<?xml version=\"1.0\"?>\n";
 
@@ -26,7 +26,9 @@ final class Xml {
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
-    /** Values stand between double quotes: scripts cut them out with patterns. */
+    /**
+     * Serializes an element. Attribute values use double quotes because scripts extract them with regular expressions.
+     */
     private static String text(Element element) {
         StringBuilder text = new StringBuilder("<").append(element.name());
         element.attributes()

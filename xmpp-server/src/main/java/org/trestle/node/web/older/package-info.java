@@ -1,7 +1,7 @@
 /**
- * The part of the older product's API that its operators' scripts use, as they know it: {@code /api/v1/turnServers}, {@code
- * /api/v1/system/configuration/xmpp} and {@code /api/v1/system/alarms}. Forms come in, XML goes out; what is left out of a PUT
- * stays, what is empty is unset; passwords are never shown.
+ * The subset of the Cisco Meeting Server 2.x API that operators' scripts use: {@code /api/v1/turnServers},
+ * {@code /api/v1/system/configuration/xmpp} and {@code /api/v1/system/alarms}. Requests are forms and responses are
+ * XML. In a PUT, an omitted field is unchanged and an empty field is unset. Passwords are never returned.
  */
 @NullMarked
 package org.trestle.node.web.older;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 
-/** One file, with all that is said of it to browsers; it is compressed once. */
+/** A static file with its response headers. It is compressed once, when it is loaded. */
 final class PageFile {
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
@@ -28,7 +28,7 @@ final class PageFile {
 
     private static final String CONNECT = "connect-src 'self'";
 
-    /** Nothing but our own files, and nothing written into a page, is ever run or loaded. */
+    /** The Content Security Policy, which allows only files from this origin and no inline scripts or styles. */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
             + CONNECT + "; media-src 'self' blob:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
@@ -40,16 +40,16 @@ final class PageFile {
     private final byte[] compressed;
     private final String tag;
 
-    /** @throws IllegalArgumentException when nobody has said what such a file is */
+    /** @throws IllegalArgumentException if the file extension has no known media type */
     PageFile(String name, byte[] content) {
         String known = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
         if (known == null) {
-            throw new IllegalArgumentException("no type is known for the file " + name);
+            throw new IllegalArgumentException("unknown media type for the file " + name);
         }
         this.type = known;
         this.plain = content;
         this.compressed = gzip(content);
-        // Weak (RFC 9110 8.8.1): it stands for the plain and the compressed bytes.
+        // The ETag is weak (RFC 9110 8.8.1) because it covers both the plain and the compressed representation.
         this.tag = "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(sha256(content), TAG_OCTETS)) + "\"";
     }
 
@@ -62,9 +62,10 @@ final class PageFile {
     }
 
     /**
-     * For a page that speaks to other nodes, too. It is sent each time, because its policy has their names of this moment.
+     * Serves a page that also connects to other nodes. It is always sent in full because its policy lists the current
+     * nodes.
      *
-     * @param others sources as the policy has them: {@code wss://xmpp2.example.com:8443}
+     * @param others additional {@code connect-src} sources, such as {@code wss://xmpp2.example.com:8443}
      */
     HttpAnswer answer(HttpRequest request, List<String> others) {
         return whole(
@@ -86,7 +87,7 @@ final class PageFile {
         return packed ? answer.with(HttpHeaderNames.CONTENT_ENCODING, "gzip") : answer;
     }
 
-    /** A browser asks each time whether its copy is still good: after an update nobody sees half of the old pages. */
+    /** Makes browsers revalidate on every use, so that they never mix old and new files after an upgrade. */
     private HttpAnswer head(HttpAnswer answer) {
         return answer.with(HttpHeaderNames.ETAG, tag)
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-cache")

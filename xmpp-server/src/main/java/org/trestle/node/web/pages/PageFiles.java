@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of all pages, read once: an address is looked up in a table, never on a disk. {@code index.html} is at {@code /}, and
- * another page at its name without the ending.
+ * Holds the static files of all pages in memory, so a request path never reaches the file system. {@code index.html} is
+ * served at {@code /}, and other pages at their names without the extension.
  */
 public final class PageFiles {
     private static final String ROOT = "/web";
@@ -37,7 +37,7 @@ public final class PageFiles {
     private static Map<String, PageFile> read() {
         URL index = PageFiles.class.getResource(ROOT + "/index.html");
         if (index == null) {
-            throw new IllegalStateException("the pages are missing in this distribution");
+            throw new IllegalStateException("the web pages are missing from this distribution");
         }
         try {
             URI place = index.toURI();

@@ -15,7 +15,7 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.web.body.OnDemand;
 import org.trestle.node.web.join.OtherNodes;
 
-/** Pages and what belongs to them. */
+/** Serves the web pages and their assets. */
 public final class Pages implements HttpRoute {
     private static final String JOIN = "/join";
     private static final Pattern CALL = Pattern.compile(JOIN + "/[^/]{0,100}");
@@ -26,8 +26,8 @@ public final class Pages implements HttpRoute {
     private final OtherNodes others;
 
     /**
-     * @param commands of the console, which pages can run, too
-     * @param others where calls go on
+     * @param commands the console commands, which the pages can also run
+     * @param others the nodes to which calls fail over
      */
     public Pages(PageFiles files, List<Verb<?>> commands, OtherNodes others) {
         this.others = others;
@@ -36,7 +36,7 @@ public final class Pages implements HttpRoute {
                 () -> new PageFile(COMMANDS, new Commands(commands).described().getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The addresses that there are. */
+    /** Returns all paths that this route serves. */
     public List<String> paths() {
         return Stream.concat(files.paths().stream(), Stream.of(COMMANDS))
                 .sorted()
@@ -51,8 +51,9 @@ public final class Pages implements HttpRoute {
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
         if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
-            return HttpRoute.now(HttpAnswer.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "a page is read with GET")
-                    .with(HttpHeaderNames.ALLOW, "GET, HEAD"));
+            return HttpRoute.now(
+                    HttpAnswer.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "pages support only GET and HEAD")
+                            .with(HttpHeaderNames.ALLOW, "GET, HEAD"));
         }
         String page = page(request.path());
         if (page.equals(COMMANDS)) {
@@ -60,7 +61,7 @@ public final class Pages implements HttpRoute {
         }
         PageFile file = files.at(page);
         if (file == null) {
-            throw new IllegalArgumentException(request.path() + " is no page");
+            throw new IllegalArgumentException(request.path() + " is not a page");
         }
         if (!page.equals(JOIN)) {
             return HttpRoute.now(file.answer(request));
@@ -71,7 +72,7 @@ public final class Pages implements HttpRoute {
                 others.seenFrom(request).stream().map(host -> scheme + host).toList()));
     }
 
-    /** The page for a call is the same for all: its script reads the ID. */
+    /** Maps a path to its file. All calls share one page, whose script reads the call ID from the URL. */
     private static String page(String path) {
         return CALL.matcher(path).matches() ? JOIN : path;
     }

@@ -16,17 +16,20 @@ import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.login.Administrators;
 import org.trestle.xmpp.feature.ExternalServices;
 
-/** {@code /api/relays}: every relay by every way, and a credential that is good for one check of them. */
+/**
+ * Serves {@code /api/relays}: the URLs of every relay for each transport, and a short-lived credential for the relay
+ * check.
+ */
 public final class RelayAccess implements JsonRoute {
     private static final Duration LIFETIME = Duration.ofMinutes(5);
-    /** Whom the relays' figures and refusals name. */
+    /** The user name that appears in the relays' statistics and refusals. */
     private static final String WHO = "relay-check";
 
     private final ClusterRelays relays;
     private final Administrators administrators;
     private final boolean open;
 
-    /** @param open whether it answers guests, too */
+    /** @param open whether the route is available without a login */
     public RelayAccess(ClusterRelays relays, Administrators administrators, boolean open) {
         this.relays = relays;
         this.administrators = administrators;
@@ -53,7 +56,8 @@ public final class RelayAccess implements JsonRoute {
         if (login == null) {
             return JsonAnswer.error(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
-                    "no credentials can be made for the relays; \"turn short_term_credentials_mode enable\" allows them");
+                    "cannot issue credentials for the relays; allow them with \"turn "
+                            + "short_term_credentials_mode enable\"");
         }
         return JsonAnswer.of(HttpResponseStatus.OK, json -> {
             json.writeStringField("address", request.client().getHostString());
@@ -61,7 +65,7 @@ public final class RelayAccess implements JsonRoute {
             json.writeStringField("credential", login.password());
             json.writeArrayFieldStart("relays");
             for (ClusterRelays.Known known : relays.all()) {
-                // One whose node is down is tried as well: that nothing answers there is what the check is for.
+                // Relays on nodes that are down are included, so that the check reports them as unreachable.
                 relay(json, known.relay());
             }
             json.writeEndArray();

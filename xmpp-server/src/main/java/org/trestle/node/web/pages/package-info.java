@@ -1,4 +1,4 @@
-/** What browsers show: files of {@code resources/web}, served from memory. */
+/** Serves the web pages in {@code resources/web} from memory. */
 @NullMarked
 package org.trestle.node.web.pages;
 

@@ -34,7 +34,7 @@ import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.Alarms;
 import org.trestle.node.alarms.TaskAlarms;
 
-/** What is sent, to servers of this test. */
+/** Tests notifications against local mail and HTTP servers. */
 final class AlarmsOutTest {
     private static final Alarm ALARM = new Alarm(
             "xmppClusterPeerMissing",
@@ -109,10 +109,10 @@ final class AlarmsOutTest {
                 URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/hook"), null, null));
         assertTrue(assertThrows(IOException.class, () -> gone.send(notice(1)))
                 .getMessage()
-                .startsWith("nobody answers at 127.0.0.1:"));
+                .startsWith("cannot connect to 127.0.0.1:"));
     }
 
-    /** Both see it, and both see that it is over; the second one only begins and ends what the first one has not. */
+    /** Both nodes see the alarm being raised and cleared, but each change is reported only once. */
     @Test
     void oneOfTwoNodesTellsOfTheBeginningAndOfTheEnd() {
         SimTimers timers = new SimTimers();
@@ -152,7 +152,7 @@ final class AlarmsOutTest {
         assertEquals(List.of("BEGAN xmpp3 by xmpp1"), told);
         wrong.clear();
         timers.advance(Duration.ofSeconds(15));
-        wrong.add(ALARM); // it flaps
+        wrong.add(ALARM); // The alarm flaps.
         timers.advance(Duration.ofSeconds(60));
         assertEquals(1, told.size());
         wrong.clear();

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.alarms.Alarms;
 
-/** Ways that are there by name only, and take everything. */
+/** Provides fake notification channels that accept every message. */
 public final class FakeOut {
     private FakeOut() {}
 

@@ -16,7 +16,9 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.alarms.out.OutConfig.Security;
 
-/** Takes mail on the loopback address, one client after the other, and keeps what they said. Over TLS it wants a login. */
+/**
+ * A loopback SMTP server that serves one client at a time and records its input. Over TLS, it requires authentication.
+ */
 final class MailServer implements AutoCloseable {
     static final String USER = "alarms";
     static final String PASSWORD = "secret";
@@ -56,7 +58,7 @@ final class MailServer implements AutoCloseable {
         return secured;
     }
 
-    /** True when TLS is to begin. */
+    /** Returns true if the client has requested STARTTLS. */
     private boolean talk(Socket client) throws IOException {
         boolean safe = client instanceof SSLSocket;
         BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
@@ -85,7 +87,7 @@ final class MailServer implements AutoCloseable {
         return false;
     }
 
-    /** RFC 4616: another name may stand before the first zero. */
+    /** An authorization identity may precede the first NUL (RFC 4616). */
     private static boolean mayEnter(String line) {
         byte[] words = Base64.getDecoder().decode(line.substring("AUTH PLAIN ".length()));
         return new String(words, StandardCharsets.UTF_8).endsWith("\0" + USER + "\0" + PASSWORD);

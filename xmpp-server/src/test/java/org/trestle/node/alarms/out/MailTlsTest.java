@@ -25,7 +25,7 @@ import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.out.OutConfig.Security;
 import org.trestle.node.pki.Authority;
 
-/** Mail goes only to the server that is meant; what is wrong is said with its cure. */
+/** Checks that mail is sent only to a verified server, and that errors name their remedy. */
 final class MailTlsTest {
     private static final Notice NOTICE = new Notice(
             Notice.Event.BEGAN,
@@ -65,7 +65,7 @@ final class MailTlsTest {
 
             Files.writeString(password, "another\n");
             String login = refusal(server, security, bundle);
-            assertTrue(login.startsWith("it refuses the login: 535 wrong: look at trestle.alarms.mail.user"), login);
+            assertTrue(login.startsWith("the server refuses the login: 535 wrong; check trestle.alarms.mail.user"), login);
         }
         try (MailServer server = server(security, new Authority.Wish("CN=mail", "mail.example.org"))) {
             String other = refusal(server, security, bundle);
@@ -92,14 +92,14 @@ final class MailTlsTest {
         }
         try (MailServer server = server(Security.NONE, right)) {
             String words = refusal(server, Security.STARTTLS, bundle);
-            assertTrue(words.startsWith("it has no STARTTLS: set trestle.alarms.mail.security = "), words);
+            assertTrue(words.startsWith("the server does not support STARTTLS; set trestle.alarms.mail.security = "), words);
         }
     }
 
     @Test
     void aFileThatCannotBeUsedIsNamed() throws Exception {
         try (MailServer server = server(Security.TLS, new Authority.Wish("CN=mail", "localhost"))) {
-            assertTrue(refusal(server, Security.TLS, password).startsWith(password + " has no certificates in PEM"));
+            assertTrue(refusal(server, Security.TLS, password).startsWith(password + " contains no PEM certificates"));
             Files.delete(password);
             assertEquals("there is no file " + password, refusal(server, Security.TLS, bundle));
         }

@@ -35,7 +35,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Two nodes with a call bridge each; the guest comes to the first one, and the call is on the second. */
+/** Uses two nodes with one call bridge each. The guest connects to the first node, and the call is on the second. */
 @Timeout(60)
 final class JoinRouteTest {
     private static final NodeId FIRST = new NodeId("0000000000000001");
@@ -111,7 +111,7 @@ final class JoinRouteTest {
                         .build());
     }
 
-    /** One call, with a passcode. */
+    /** Simulates a bridge that hosts one call with a passcode. */
     private Iq planning(Element join) {
         if (!"88412207".equals(join.attribute("call"))) {
             return refused(Condition.ITEM_NOT_FOUND);

@@ -25,7 +25,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.node.console.Verb;
 import org.trestle.node.web.Door;
 
-/** Who gets to an address that is for administrators. */
+/** Tests access to a route that is restricted to administrators. */
 @Timeout(60)
 final class AdministratorsTest {
     private static final String OTHER = "http://evil.example";
@@ -34,7 +34,7 @@ final class AdministratorsTest {
     private TestPeople people;
     private Door door;
 
-    /** {@code /private} tells those who are let in who they are. */
+    /** Serves {@code /private}, which returns the name of the authenticated caller. */
     private final class Private implements HttpRoute {
         @Override
         public boolean serves(String path) {
@@ -68,7 +68,7 @@ final class AdministratorsTest {
                 .statusCode();
     }
 
-    /** The cookie of a new session, as a browser sends it back. */
+    /** Logs in and returns the session cookie as a browser would send it. */
     private String logIn() throws Exception {
         HttpResponse<String> answer = door.post("/api/login", "user=admin&password=secret");
         assertEquals("{\"success\":true,\"user\":\"admin@example.com\",\"role\":\"admin\"}\n", answer.body());
@@ -213,7 +213,7 @@ final class AdministratorsTest {
                             .statusCode(),
                     origin);
         }
-        // Browsers send a password by themselves, too, once somebody has typed it.
+        // Browsers also resend Basic credentials automatically once they have been entered.
         String[] typed = {"Authorization", TestPeople.ADMIN[1], "Origin", OTHER};
         assertEquals(403, door.post("/private", "", typed).statusCode());
         assertEquals(

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.sim.LocalTables;
 
-/** Two nodes that share their tables. */
+/** Uses two nodes that share their tables. */
 final class PageSessionsTest {
     private static final String ADMIN = "admin@example.com";
 

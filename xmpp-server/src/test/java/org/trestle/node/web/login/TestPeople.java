@@ -23,9 +23,9 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** Accounts of example.com: admin, who is an administrator, and alice, who is not; and a clock that the test moves. */
+/** Provides the administrator admin@example.com, the ordinary user alice@example.com, and a manual clock. */
 public final class TestPeople implements AutoCloseable, LoginWatch {
-    /** A header with the name and the password of the administrator. */
+    /** The Authorization header with the administrator's credentials. */
     public static final String[] ADMIN = {"Authorization", basic("admin:secret")};
 
     public final LocalTables tables = new LocalTables();
@@ -36,7 +36,7 @@ public final class TestPeople implements AutoCloseable, LoginWatch {
     public final SaslMechanisms mechanisms;
     public final Administrators administrators;
 
-    /** What the operator reads. */
+    /** The entries of the login journal. */
     public final List<String> journal = Collections.synchronizedList(new ArrayList<>());
 
     volatile boolean serving = true;
@@ -62,7 +62,7 @@ public final class TestPeople implements AutoCloseable, LoginWatch {
                 () -> now));
     }
 
-    /** An account without XMPP, with the password {@code secret}. */
+    /** Adds an operator account with the password {@code secret}. */
     public void operator(String name, Operator.Role role) throws Exception {
         operators.add(name, role, "secret").toCompletableFuture().get(20, TimeUnit.SECONDS);
     }

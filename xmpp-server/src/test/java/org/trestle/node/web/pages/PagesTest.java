@@ -33,10 +33,10 @@ import org.trestle.node.console.Verb;
 import org.trestle.node.web.Door;
 import org.trestle.node.web.join.OtherNodes;
 
-/** The files of the pages, as a browser gets them, and what holds for their text. */
+/** Tests how the page files are served, and checks rules for their content. */
 final class PagesTest {
     private static final Path FILES = Path.of("src/main/resources/web");
-    /** With everything that a page may load. */
+    /** The size limit of a page in bytes, including everything that it may load. */
     private static final int BUDGET = 200_000;
 
     private static final Pattern PLACE = Pattern.compile("\\{\\w+}");
@@ -175,7 +175,7 @@ final class PagesTest {
         }
     }
 
-    /** So that a call goes on elsewhere when its node is gone. */
+    /** This lets a call fail over to another node. */
     @Test
     void theCallsPageMaySpeakToTheOtherNodes() throws Exception {
         String port = door.address().substring(door.address().lastIndexOf(':'));
@@ -192,13 +192,13 @@ final class PagesTest {
         assertEquals(404, door.get("/join/1000/2").statusCode());
     }
 
-    /** What somebody has typed somewhere must stay text. */
+    /** User input must never be interpreted as markup. */
     @Test
     void noScriptReadsMarkup() throws Exception {
         for (Path script : scripts()) {
             String text = Files.readString(script);
             if (script.endsWith("xmpp.js")) {
-                // Stanzas are read into documents of their own, as XML, and no part of these is put into the page.
+                // Stanzas are parsed as separate XML documents, no part of which is inserted into the page.
                 text = text.replace("new DOMParser().parseFromString(text, 'text/xml')", "");
             }
             for (String way :
@@ -222,7 +222,7 @@ final class PagesTest {
         }
     }
 
-    /** The page, what it names, what that needs in turn, and the texts of two languages. */
+    /** Returns the page, its transitive dependencies, and the texts of two languages. */
     private static Set<String> loaded(String page) throws Exception {
         Set<String> loaded = new TreeSet<>(List.of("/texts/en.json", "/texts/ar.json"));
         Deque<String> next = new ArrayDeque<>(List.of(page));
