@@ -55,11 +55,11 @@ async function refused() {
   const page = await guest("Eve", "not the password");
   await page.goto(nodes[1]);
   await join(page, "no-such-call", "Eve");
-  await title(page, "This ID and passcode open no call");
+  await title(page, "The call ID or passcode is incorrect");
   await page.getByText(/[2-9A-Z]{2}-[2-9A-Z]{4}/).waitFor();
   await page.goto(`${nodes[1]}/${call}?relay`);
   await join(page, call, "Eve");
-  await title(page, "The call is there, but the server turned you away");
+  await title(page, "The call was found, but the server refused the connection");
   await page.context().close();
   tell("refused");
 }

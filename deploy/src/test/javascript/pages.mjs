@@ -39,11 +39,11 @@ async function logIn() {
   await page.keyboard.press("Tab");
   await page.keyboard.type("wrong");
   await page.keyboard.press("Enter");
-  await page.getByText("This name and this password do not go together.").waitFor();
+  await page.getByText("The name or password is incorrect.").waitFor();
   await picture("login");
   await page.keyboard.type(process.env.PASSWORD);
   await page.keyboard.press("Enter");
-  await title(/All well|This node works alone|Things to mend/);
+  await title(/Cluster is healthy|This node runs standalone|Problems to fix/);
   done("log-in");
 }
 
@@ -58,18 +58,18 @@ async function visit() {
 
   await page.locator(".log li").first().waitFor();
   // People are there, a call bridge is not.
-  await page.locator(".steps .done").filter({ hasText: "Add people" }).waitFor();
-  await page.locator(".steps .next").getByRole("link", { name: "Let a call bridge connect" }).waitFor();
+  await page.locator(".steps .done").filter({ hasText: "Add users" }).waitFor();
+  await page.locator(".steps .next").getByRole("link", { name: "Add a call bridge" }).waitFor();
   await picture("dashboard");
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();
   // Whether people find this node depends on the resolvers of the machine; its relay does not.
-  await page.locator(".questions li").filter({ hasText: "Can people log in?" }).waitFor();
+  await page.locator(".questions li").filter({ hasText: "Can users log in?" }).waitFor();
   await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? yes" }).waitFor();
   await picture("doctor");
   const before = page.waitForResponse((answer) => answer.url().endsWith("/xmpp/doctor"));
-  await page.getByRole("button", { name: "Look again" }).click();
+  await page.getByRole("button", { name: "Check again" }).click();
   await before;
   await page.locator(".questions li").nth(2).waitFor();
   done("doctor");
@@ -96,18 +96,18 @@ async function watch() {
   await page.locator(".drawing .plate").nth(2).waitFor();
   await picture("cluster");
   console.log("KILL");
-  await title(`Lost: ${leader}. Service goes on`);
-  await page.getByText(`${leader} was killed: its process ended without a word.`).first().waitFor();
+  await title(`Unreachable: ${leader}. Service continues`);
+  await page.getByText(`${leader} was killed or crashed.`).first().waitFor();
   await picture("leader-lost");
   done("another leader");
 
   // What ends something is asked again, and closed until the name is typed.
-  await page.getByRole("link", { name: /Its disk is lost/ }).click();
+  await page.getByRole("link", { name: /If its disk is lost/ }).click();
   await page.getByRole("button", { name: "Run", exact: true }).click();
   const go = page.getByRole("button", { name: "Run xmpp cluster remove" });
   await go.waitFor();
   if (await go.isEnabled()) throw new Error("a node is removed without its name");
-  await page.getByLabel(`Type ${leader} to go on`).fill(leader);
+  await page.getByLabel(`Type ${leader} to confirm`).fill(leader);
   if (!(await go.isEnabled())) throw new Error("the right name does not open the button");
   await picture("remove");
   await go.click();

@@ -1,4 +1,4 @@
-// Before the call: which one it is, who comes, and a look into the mirror.
+// The form shown before a call: the call ID, the guest's name and a camera preview.
 import {choices, device, picture} from './controls.js';
 import {el, fill} from './dom.js';
 import {brand} from './parts.js';

@@ -1,4 +1,4 @@
-// A call: who is there, and a session with each. The call bridge tells (docs/reference/call-bridges.md).
+// A call: tracks the participants that the call bridge announces, with one session for each (docs/reference/call-bridges.md).
 import {Client} from './client.js';
 import {JINGLE} from './jingle.js';
 import {Peer} from './peer.js';
@@ -10,54 +10,54 @@ const NICK = 'http://jabber.org/protocol/nick';
 const PING = 'urn:xmpp:ping';
 const ROOM = 'http://jabber.org/protocol/muc';
 const SERVICES = 'urn:xmpp:extdisco:2';
-/** In milliseconds: when nobody was reached by then, something is in the way. */
+/** The timeout for reaching a participant, in milliseconds. */
 const LATE = 45_000;
-/** How often it is looked whether everybody is still heard and seen, in milliseconds. */
+/** The interval between checks for stalled media, in milliseconds. */
 const LOOK = 100;
-/** Before a session that has failed is begun again; who did not begin it waits longer. */
+/** The delays before a failed session is retried. The responder waits longer than the initiator. */
 const AGAIN = 1_000, AGAIN_LATER = 8_000;
 
 /** @typedef {import('./relays.js').Verdict} Verdict */
 /**
- * @typedef {object} Ticket what /api/join has answered
- * @property {string} call its address
+ * @typedef {object} Ticket the response of /api/join
+ * @property {string} call the call's JID
  * @property {string} name
  * @property {string} user
  * @property {string} password
  * @property {string} case
- * @property {string[]} others servers that take over when this one is gone, with their ports
+ * @property {string[]} others the failover servers, with their ports
  */
 /**
  * @typedef {object} Person
  * @property {string} name
  * @property {boolean} audible
  * @property {string} shows `camera`, `screen` or `nothing`
- * @property {boolean} here false when the call says that somebody has gone whose sound and picture still come
+ * @property {boolean} here false if the call reports a departure while media still arrives
  * @property {Peer | null} peer
  */
 
 /**
- * It tells `change`; `away` and `back`; `over` with a {@link Verdict} when the server or the call does not have us any more, or
- * nobody can be reached.
+ * Emits `change`, `away` and `back`. Emits `over` with a {@link Verdict} when the server or the call drops this client, or no
+ * participant can be reached.
  */
 export class Call extends EventTarget {
-  /** By their address in the call. @type {Map<string, Person>} */
+  /** The participants by their JID in the call. @type {Map<string, Person>} */
   people = new Map();
   #inside = false;
   #reached = false;
-  /** When the call has lost us, and the next try to come back. */
+  /** When this client dropped out of the call, and the timer for rejoining. */
   #outSince = 0;
   #return = 0;
   #parted = false;
-  /** Whom the call has named since we came in. @type {Set<string>} */
+  /** The participants announced since the last join. @type {Set<string>} */
   #named = new Set();
   #timer = 0;
-  /** What the relays say. @type {Verdict | null} */
+  /** The result of the relay check. @type {Verdict | null} */
   #verdict = null;
 
   /**
    * @param {Ticket} ticket
-   * @param {string} name ours
+   * @param {string} name the local display name
    * @param {import('./devices.js').Devices} own
    * @param {RTCIceTransportPolicy} policy
    */
@@ -79,14 +79,14 @@ export class Call extends EventTarget {
     this.client.addEventListener('anew', () => this.#enter());
     this.client.addEventListener('back', () => {
       this.#tell('back');
-      this.#refresh(); // this server tells of later changes
+      this.#refresh(); // The new server then pushes later changes.
       this.#reachAll();
     });
     own.addEventListener('audio', this.#changed);
     own.addEventListener('video', this.#changed);
   }
 
-  /** Logs in, gets the relays, and goes in. */
+  /** Logs in, fetches the relays and joins the call. */
   async enter() {
     await this.client.start();
     this.#timer = setInterval(() => { for (const {peer} of this.people.values()) peer?.watch(); }, LOOK);
@@ -113,7 +113,7 @@ export class Call extends EventTarget {
     return this.ticket.user.split('@')[1];
   }
 
-  /** Gets the relays that live. */
+  /** Fetches the available relays. */
   async #refresh() {
     const answer = await this.client.ask('get', this.#server, xml('services', SERVICES)).catch(() => null);
     if (answer) this.way.network.iceServers = servers(answer);
@@ -131,7 +131,7 @@ export class Call extends EventTarget {
     this.client.close();
   }
 
-  /** Tells the others what they get of us. */
+  /** Sends presence with the local media state. */
   #show() {
     this.client.send(xml('presence', CLIENT, {to: this.place}, xml('x', ROOM), xml('nick', NICK, {}, this.name),
       xml('media', CALLS, {audio: this.own.isOn('audio') ? 'on' : 'off', video: this.own.shows})));
@@ -143,7 +143,7 @@ export class Call extends EventTarget {
     this.#share();
   };
 
-  /** The more people see us, the smaller each picture is; what is on a screen has to be read. */
+  /** Scales video down as the call grows, except for a shared screen, which must stay legible. */
   #share() {
     const count = this.people.size;
     for (const {peer} of this.people.values()) peer?.limit(count, this.own.shows !== 'screen' && count > 2 ? 2 : 1);
@@ -180,18 +180,19 @@ export class Call extends EventTarget {
   }
 
   /**
-   * We are not in the call. Unless the call itself says so, its bridge has lost its server: it is asked until it is back.
+   * Handles dropping out of the call. Unless the call itself removed this client, the bridge has lost its server, so the join is
+   * retried.
    * @param {Element} presence
    */
   #out(presence) {
-    if (this.#parted && presence.getAttribute('type') === 'unavailable') return; // our own good-bye comes back
+    if (this.#parted && presence.getAttribute('type') === 'unavailable') return; // This echoes the client's own leave.
     const meant = presence.getElementsByTagNameNS(`${ROOM}#user`, 'x').length + presence.getElementsByTagNameNS(STANZAS, 'registration-required').length;
     this.#inside = false;
     this.#outSince ||= performance.now();
     if (meant || performance.now() - this.#outSince > LATE) return this.#over('bridge');
     clearTimeout(this.#return);
     this.#return = setTimeout(() => {
-      this.#part(); // a bridge that remembers us names the others only to newcomers
+      this.#part(); // A bridge lists the participants only to a new occupant.
       this.#parted = true;
       this.#enter();
     }, AGAIN);
@@ -201,7 +202,7 @@ export class Call extends EventTarget {
     this.client.send(xml('presence', CLIENT, {to: this.place, type: 'unavailable'}));
   }
 
-  /** The call names everybody first, and us last. */
+  /** Completes the join. The call sends the client's own presence last. */
   #entered() {
     if (this.#inside) return;
     this.#inside = true;
@@ -209,12 +210,12 @@ export class Call extends EventTarget {
     this.#parted = false;
     for (const jid of [...this.people.keys()]) if (!this.#named.has(jid)) this.#gone(jid);
     this.#tell('back');
-    // Who comes calls those who are there already.
+    // The newcomer initiates the sessions.
     this.#reachAll();
-    if (this.#verdict) this.#stuck(); // it may have come while we were away
+    if (this.#verdict) this.#stuck(); // The relay check may have failed while disconnected.
   }
 
-  /** Begins a session with everybody whom we neither hear nor are about to. */
+  /** Starts a session with each participant who has no live or pending one. */
   #reachAll() {
     for (const [jid, {here, peer}] of this.people) if (here && (!peer || ['failed', 'closed'].includes(peer.state))) this.#reach(jid);
   }
@@ -226,7 +227,7 @@ export class Call extends EventTarget {
   }
 
   /**
-   * The call says that somebody has gone. Who has only lost a server is still heard, and comes back.
+   * Handles a departure. A participant whose media still arrives has only lost a server and is kept.
    * @param {string} jid
    */
   #gone(jid) {
@@ -241,7 +242,7 @@ export class Call extends EventTarget {
   }
 
   /**
-   * A new session with somebody, in place of an older one.
+   * Creates a session with a participant, replacing any previous one.
    * @param {string} jid
    * @param {string} sid
    * @param {boolean} initiates
@@ -274,9 +275,9 @@ export class Call extends EventTarget {
   }
 
   /**
-   * Calls somebody again who is there and not heard. Who is not there in truth is found out by that.
+   * Retries the session with a participant who is still listed. This also detects participants who have left.
    * @param {string} jid
-   * @param {Peer} peer that has ended
+   * @param {Peer} peer the ended session
    * @param {number} pause in milliseconds
    */
   #again(jid, peer, pause) {
@@ -286,7 +287,7 @@ export class Call extends EventTarget {
     }, pause);
   }
 
-  /** Nobody was ever reached: the relays tell why, or it lies between them. */
+  /** Ends the call if no participant was ever reached, with the relay check's cause if there is one. */
   #stuck() {
     if (!this.#inside || this.#reached || (!this.people.size && !this.#verdict)) return;
     this.#over(this.#verdict?.cause ?? (this.way.network.iceServers?.length ? 'media' : 'network'), this.#verdict?.code);
@@ -305,7 +306,7 @@ export class Call extends EventTarget {
     const sid = jingle.getAttribute('sid') ?? '', action = jingle.getAttribute('action');
     if (action === 'session-initiate') {
       const ours = person.peer;
-      // Both have called at once (XEP-0166 7.2.16): the session of the lower address counts.
+      // Both sides initiated at once (XEP-0166 7.2.16); the lower JID wins.
       if (ours?.initiates && ['new', 'connecting'].includes(ours.state) && this.place < from) return this.client.answer(iq, 'conflict');
       this.#with(from, sid, false);
     }
@@ -313,7 +314,7 @@ export class Call extends EventTarget {
     this.client.answer(iq);
     if (action !== 'session-terminate') return person.peer.take(jingle);
     person.peer.close();
-    // Most often the call has told already that he leaves, or does so now.
+    // The call usually reports the departure at about the same time.
     if (person.here) this.#again(from, person.peer, AGAIN_LATER);
     else this.people.delete(from);
     this.#tell('change');

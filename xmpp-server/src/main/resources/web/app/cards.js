@@ -1,4 +1,4 @@
-// The tables of the dashboard: call bridges, people, relays, and the log's tail.
+// The dashboard's tables: call bridges, users, relays and recent log lines.
 import {el} from './dom.js';
 import {command, empty, english, state, table} from './parts.js';
 import {clock, has, moment, number, say} from './say.js';
@@ -7,7 +7,7 @@ import {serves} from './verdict.js';
 /** @typedef {import('./kinds.js').Seen} Seen */
 
 /**
- * Who was refused under this name, the latest first.
+ * Returns the latest refusal for this JID.
  * @param {Seen} seen
  * @param {string} jid
  */

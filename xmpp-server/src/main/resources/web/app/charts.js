@@ -1,4 +1,4 @@
-// Small charts of the last hour. One reading line goes through all of them: the same moment everywhere.
+// Charts of the last hour. They share one cursor, which marks the same time in each.
 import {el, fill, svg} from './dom.js';
 import {moment, number, say} from './say.js';
 
@@ -7,7 +7,7 @@ import {moment, number, say} from './say.js';
 const HIGH = 70;
 
 /**
- * What is drawn, and how a count becomes what people read.
+ * The charts, each with the conversion from a count to the displayed rate.
  * @type {{key: 'stanzas' | 'logins' | 'bytesRelayed' | 'refusals', text: string, scale: (count: number, seconds: number) => number}[]}
  */
 const CHARTS = [
@@ -21,7 +21,7 @@ const short = (value) => number(value, {maximumFractionDigits: value >= 100 ? 0 
 
 /**
  * @param {Rates} rates
- * @param {string[]} events moments that get a line of their own
+ * @param {string[]} events times to mark with a vertical line
  */
 export function charts(rates, events) {
   const count = rates.stanzas.length;

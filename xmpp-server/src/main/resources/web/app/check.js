@@ -1,4 +1,4 @@
-// Whether calls will work from here: data goes through every relay by every way, and the page says what came of it.
+// The network check: sends data through every relay over every transport and shows the results.
 import {byId, el, fill, svg} from './dom.js';
 import {showLogin} from './login.js';
 import {judge, name, report, tracks, words} from './outcome.js';
@@ -13,10 +13,10 @@ import {Refusal, relays} from './server.js';
  */
 
 const page = byId('page');
-/** In seconds. A line that is slower than most may be given more: /relay-check?seconds=60. */
+/** The timeout in seconds. Slow connections can raise it: /relay-check?seconds=60. */
 const PATIENCE = Number(new URLSearchParams(location.search).get('seconds')) || 8;
 
-/** Tries everything, and shows each outcome as it comes. */
+/** Runs all probes and shows each result as it arrives. */
 async function check() {
   frame(el('h1', {class: 'headline rest'}, say('check.going')));
   let given;

@@ -1,23 +1,23 @@
-// A session that outlives its connection (XEP-0198): on the same server it goes on as if nothing had been, on another one it begins anew.
+// An XMPP session that survives reconnects. It is resumed (XEP-0198) if possible, and otherwise started again.
 import {CLIENT, Refused, soon, STANZAS, Stream, xml} from './xmpp.js';
 
 const BIND = 'urn:ietf:params:xml:ns:xmpp-bind';
 const MANAGEMENT = 'urn:xmpp:sm:3';
-/** How long the server keeps us while we are away, in seconds: so long the others wait for somebody whose browser has died. */
+/** The resumption timeout in seconds. Other participants wait this long for a browser that has crashed. */
 const AWAY = 30;
-/** A server that says nothing for so long is gone, in milliseconds; it is asked before that. */
+/** The idle time in milliseconds after which the server is considered dead. It is pinged before that. */
 const SILENCE = 20_000;
 const ASK = 5_000;
-/** When nobody has taken us back for so long, in milliseconds, it is over. */
+/** How long to keep reconnecting, in milliseconds. */
 const LONGEST = 180_000;
 
-/** What a server says that has nothing against us: another one may let us in. */
+/** Errors that are specific to one server, so another server may accept the login. */
 const ELSEWHERE = ['temporary-auth-failure', 'system-shutdown', 'see-other-host', 'see-other-uri', 'host-unknown', 'resource-constraint',
   'connection-timeout', 'internal-server-error', 'aborted'];
 
 /**
- * Events: `presence` and `iq` with an element; `away` when the connection is lost; `back` when the session goes on, `anew` when
- * it is another one; `over`.
+ * Emits `presence` and `iq` with an element, `away` on disconnect, `back` on resumption, `anew` when a new session replaces the old
+ * one, and `over` when reconnecting has failed.
  */
 export class Client extends EventTarget {
   /** @type {Stream | null} */
@@ -25,9 +25,9 @@ export class Client extends EventTarget {
   /** @type {Map<string, {to: string, done: (answer: Element) => void, failed: (why: Error) => void}>} */
   #waiting = new Map();
   #count = 0;
-  /** By which the session is resumed; empty when it cannot be. */
+  /** The resumption ID; empty if the session cannot be resumed. */
   #id = '';
-  /** Stanzas that we have taken, and those of ours that the server may not have. */
+  /** The XEP-0198 counts of stanzas received, and of stanzas that the server has acknowledged. */
   #taken = 0;
   #acknowledged = 0;
   /** @type {Element[]} */
@@ -35,13 +35,13 @@ export class Client extends EventTarget {
   #counting = false;
   #known = false;
   #left = false;
-  /** Which server we are with; the next one is asked first when it is gone. */
+  /** The index of the current server. Reconnection starts with the next one. */
   #host = 0;
   #timer = 0;
 
   /**
-   * @param {string[]} hosts with their ports; the nearest first
-   * @param {string} user a bare Jid
+   * @param {string[]} hosts with their ports, nearest first
+   * @param {string} user a bare JID
    * @param {string} password
    */
   constructor(hosts, user, password) {
@@ -51,7 +51,7 @@ export class Client extends EventTarget {
     this.password = password;
   }
 
-  /** Logs in, on the first server that lets us. */
+  /** Logs in to the first server that accepts the login. */
   async start() {
     let why;
     for (const host of this.hosts) {
@@ -105,7 +105,7 @@ export class Client extends EventTarget {
     if (this.#known) this.#tell('anew');
   }
 
-  /** @param {Stream} stream that is over */
+  /** @param {Stream} stream the closed stream */
   async #lost(stream) {
     if (stream !== this.#stream) return;
     this.#stream = null;
@@ -117,7 +117,7 @@ export class Client extends EventTarget {
         return await this.#connect(this.hosts[this.#host]);
       } catch (failed) {
         if (isOurs(failed)) break;
-        // Each is asked at once, then with growing pauses.
+        // Try each server once immediately, then back off.
         const round = Math.floor((tries + 1) / this.hosts.length);
         await new Promise((done) => setTimeout(done, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
       }
@@ -125,7 +125,7 @@ export class Client extends EventTarget {
     if (!this.#left) this.#tell('over');
   }
 
-  /** A server that has died may leave the connection open: it is asked, and has to say something. */
+  /** Pings the server, because a dead server may leave the connection open. */
   #watch() {
     const stream = this.#stream;
     if (!stream || !this.#id) return;
@@ -139,7 +139,7 @@ export class Client extends EventTarget {
     this.dispatchEvent(new Event(what));
   }
 
-  /** @param {Element} element with how many of ours the server has */
+  /** @param {Element} element carries the server's handled count */
   #acknowledge(element) {
     const count = Number(element.getAttribute('h'));
     this.#sent.splice(0, count - this.#acknowledged);
@@ -153,9 +153,9 @@ export class Client extends EventTarget {
   }
 
   /**
-   * Asks, and gives what was answered.
+   * Sends an IQ request and returns the result.
    * @param {'get' | 'set'} type
-   * @param {string} to empty for the own account
+   * @param {string} to empty for the user's own account
    * @param {Element} content
    * @returns {Promise<Element>}
    */
@@ -169,7 +169,7 @@ export class Client extends EventTarget {
 
   /**
    * @param {Element} request
-   * @param {string} [condition] of RFC 6120, when it is refused
+   * @param {string} [condition] the RFC 6120 error condition, if the request is rejected
    */
   answer(request, condition) {
     const id = request.getAttribute('id'), to = request.getAttribute('from');
@@ -200,7 +200,7 @@ export class Client extends EventTarget {
       return;
     }
     const asked = this.#waiting.get(element.getAttribute('id') ?? '');
-    // An answer counts when it comes from whom was asked.
+    // Accept a response only from the request's recipient.
     if (!asked || (asked.to && asked.to !== element.getAttribute('from'))) return;
     const error = element.getElementsByTagNameNS(CLIENT, 'error')[0];
     if (type === 'result') asked.done(element);
@@ -209,7 +209,7 @@ export class Client extends EventTarget {
 }
 
 /**
- * Whether every server would say the same.
+ * Returns whether every server would report the same error.
  * @param {unknown} failed
  */
 const isOurs = (failed) => failed instanceof Refused && !ELSEWHERE.includes(failed.condition);

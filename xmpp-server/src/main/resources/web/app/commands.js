@@ -1,4 +1,4 @@
-// Everything that the console can do: a list of its commands, and a form for each.
+// The list of console commands, and a form for each.
 import {el, fill} from './dom.js';
 import {command, english} from './parts.js';
 import {result} from './result.js';
@@ -33,7 +33,7 @@ export async function showCommands(page) {
 }
 
 /**
- * One command, with what is in the address filled in. One that only looks, and needs nothing, is run at once.
+ * Shows a command's form, prefilled from the URL. A read-only command without required arguments runs immediately.
  * @param {HTMLElement} page
  * @param {string} words
  * @param {URLSearchParams} given
@@ -97,7 +97,7 @@ async function values(inputs) {
 }
 
 /**
- * What a parameter is typed into, or chosen with.
+ * Creates the input control for a parameter.
  * @param {Parameter} parameter
  * @param {string} start
  * @returns {Input}

@@ -1,4 +1,4 @@
-// Switches for our own camera, microphone and screen, and which ones they are; before the call and in it.
+// The camera, microphone and screen controls, used before and during a call.
 import {el, fill, svg} from './dom.js';
 import {toast} from './parts.js';
 import {say} from './say.js';
@@ -21,7 +21,7 @@ const ICONS = /** @type {Record<string, string>} */ ({
 export const icon = (name) => svg('svg', {class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true'}, svg('path', {d: ICONS[name]}));
 
 /**
- * A button of the bar below the picture.
+ * Creates a button for the control bar.
  * @param {string} sign
  * @param {string} words
  * @param {() => unknown} press
@@ -32,7 +32,7 @@ export const button = (sign, words, press) =>
 /**
  * @param {Devices} own
  * @param {Kind} kind
- * @param {AbortSignal} signal ends it
+ * @param {AbortSignal} signal removes the listener
  */
 export function device(own, kind, signal) {
   const made = button(kind, '', async () => {
@@ -48,7 +48,7 @@ export function device(own, kind, signal) {
 }
 
 /**
- * Shares the screen; telephones cannot.
+ * Creates the screen sharing button, or returns null if the browser cannot share, as on phones.
  * @param {Devices} own
  * @param {AbortSignal} signal
  */
@@ -62,7 +62,7 @@ export function screen(own, signal) {
 }
 
 /**
- * Which camera, microphone and speaker; nothing where there is no choice.
+ * Creates the camera, microphone and speaker selectors, omitting those with only one option.
  * @param {Devices} own
  * @param {AbortSignal} signal
  */
@@ -91,7 +91,7 @@ export function choices(own, signal) {
 }
 
 /**
- * A picture that is shown while it comes.
+ * Creates a video element that plays a stream.
  * @param {MediaStream} stream
  * @param {boolean} silent
  */

@@ -1,4 +1,4 @@
-// The cluster at a glance, asked for again and again while somebody looks.
+// The cluster dashboard, which polls the node while the page is visible.
 import {bridges, log, relays, sessions} from './cards.js';
 import {charts} from './charts.js';
 import {el, fill, refill} from './dom.js';
@@ -16,14 +16,14 @@ import {facts, judge, own, serves} from './verdict.js';
  */
 
 const OFTEN = 1500;
-/** Every so many looks at the status, the rest is asked for as well; and the rates. */
+/** The other data, and the rates, are fetched once per this many status polls. */
 const REST = 2, RATES = 6;
 
 /**
- * Shows the dashboard until `signal` says that another page is shown.
+ * Shows the dashboard until `signal` is aborted.
  * @param {HTMLElement} page
  * @param {AbortSignal} signal
- * @param {(node: string, domain: string) => void} tell who is shown, for the head of the page
+ * @param {(node: string, domain: string) => void} tell updates the page header
  */
 export async function showDashboard(page, signal, tell) {
   document.title = 'Trestle';
@@ -39,13 +39,13 @@ export async function showDashboard(page, signal, tell) {
   const redraw = new ResizeObserver(draw);
   redraw.observe(places.drawing);
   signal.addEventListener('abort', () => redraw.disconnect());
-  /** What the other nodes have to be asked for; a silent one may take seconds, for which nothing else waits. */
+  /** Whether a cluster-wide query is in flight. It can take seconds, so the status poll does not wait for it. */
   let asking = false;
   for (let turn = 0; !signal.aborted; turn++) {
     if (!document.hidden) {
       try {
         const status = await look('xmpp cluster status');
-        // A node that has lost the others has no answer of theirs to wait for.
+        // Without a quorum, do not wait for the other nodes.
         /** @type {Rest} */
         const known = seen ?? (serves({status}) ? await rest(NOTHING, 0) : NOTHING);
         seen = {...known, status, silentSince: 0};
@@ -75,7 +75,7 @@ const unknown = (place, why) =>
   refill(place, why.message, () => [el('h1', {class: 'headline stop'}, say('not-known')), el('p', {class: 'lead'}, english(why.message))]);
 
 /**
- * Some time, or until somebody looks again.
+ * Waits for the given time, or until the page's visibility changes.
  * @param {number} millis
  * @param {AbortSignal} signal
  */
@@ -97,7 +97,7 @@ const pause = (millis, signal) => new Promise((resolve) => {
 const NOTHING = {load: null, terms: [], alarms: [], refusals: [], rates: null, log: [], domain: '', silentSince: 0};
 
 /**
- * Everything but the status. What is not answered stays as it was.
+ * Fetches everything except the status. A failed query keeps its previous value.
  * @param {Rest} known
  * @param {number} turn
  * @returns {Promise<Rest>}
@@ -124,7 +124,7 @@ function build(page) {
    * @param {string} title
    * @param {string} width
    * @param {HTMLElement} body
-   * @param {string} [more] the command that shows all of it
+   * @param {string} [more] the command that shows the details
    */
   const card = (title, width, body, more) => el('section', {class: `card ${width}`},
     el('header', {}, el('h2', {}, say(title)), more && el('a', {class: 'small', href: `#/do/${more}`}, say('all'))), body);
@@ -167,7 +167,7 @@ function show(places, seen) {
   refill(places.facts, told, () => told.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   refill(places.bridges, [load?.callbridges, seen.refusals, serves(seen)], () => bridges(seen));
   refill(places.terms, [seen.terms, seen.status.leader], () => timeline(seen));
-  // Somebody may be typing in it.
+  // Do not redraw the card while the user is typing in it.
   if (!places.sessions.contains(document.activeElement)) {
     refill(places.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(seen));
   }
@@ -177,7 +177,7 @@ function show(places, seen) {
 }
 
 /**
- * How much is going on, when nothing else has to be said.
+ * Returns the usage figures that are shown while the cluster is healthy.
  * @param {import('./kinds.js').Load} load
  * @returns {[string, number][]}
  */
@@ -203,7 +203,7 @@ const wrong = (what) => {
 };
 
 /**
- * Where else the same can be seen, when this node says nothing any more.
+ * Links to the dashboards of the other nodes, for when this node stops responding.
  * @param {Seen} seen
  */
 const others = ({status}) => el('div', {class: 'notice stop'},

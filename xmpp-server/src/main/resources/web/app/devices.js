@@ -1,4 +1,4 @@
-// Our own camera, microphone and screen: what is there, what is allowed, and what the others get of it.
+// Manages the local camera, microphone and screen capture.
 
 /** @typedef {'audio' | 'video'} Kind */
 
@@ -7,21 +7,21 @@ const WANTED = /** @type {Record<Kind, MediaTrackConstraints>} */ ({
 const KINDS = /** @type {const} */ (['audio', 'video']);
 const OUTPUTS = 'audiooutput';
 
-/** It tells `audio` or `video` when another track takes the place of one, or none does; and `speaker`. */
+/** Emits `audio` or `video` when that track changes, and `speaker` when the output device changes. */
 export class Devices extends EventTarget {
-  /** What we look like; its track changes with the camera. */
+  /** The local preview. Its track changes with the camera. */
   picture = new MediaStream();
   /** @type {Record<Kind, MediaStreamTrack | null>} */
   #tracks = {audio: null, video: null};
   /** @type {MediaStreamTrack | null} */
   #screen = null;
-  /** Where others are heard; empty for the usual place. */
+  /** The ID of the output device; empty for the default. */
   speaker = '';
 
-  /** Whether it is not known yet what is there. */
+  /** Whether the initial device request is still pending. */
   asks = true;
 
-  /** Asks for both at once; what is not there or not allowed is left out. */
+  /** Requests both devices together, then separately if one is missing or denied. */
   async start() {
     if (!await this.#take({audio: WANTED.audio, video: WANTED.video})) {
       await this.#take({audio: WANTED.audio});
@@ -32,20 +32,20 @@ export class Devices extends EventTarget {
   }
 
   /**
-   * Whether the others hear or see us.
+   * Returns whether the microphone or camera is on.
    * @param {Kind} kind
    */
   isOn(kind) {
     return Boolean(this.#tracks[kind]?.enabled);
   }
 
-  /** What our picture is. */
+  /** The source of the outgoing video. */
   get shows() {
     return this.#screen ? 'screen' : this.isOn('video') ? 'camera' : 'nothing';
   }
 
   /**
-   * What is sent.
+   * Returns the track to send.
    * @param {string} kind
    */
   track(kind) {
@@ -53,7 +53,7 @@ export class Devices extends EventTarget {
   }
 
   /**
-   * Turns it on or off; gives false when it cannot be had. A camera that is off is let go, so that its light goes out.
+   * Toggles a device, and returns false if it is unavailable. The camera is released when off, so that its light goes out.
    * @param {Kind} kind
    */
   async turn(kind) {
@@ -73,11 +73,11 @@ export class Devices extends EventTarget {
    * @param {string} id
    */
   choose(kind, id) {
-    this.#tracks[kind]?.stop(); // some machines give only one at a time
+    this.#tracks[kind]?.stop(); // Some systems open only one device at a time.
     return this.#take({[kind]: {...WANTED[kind], facingMode: undefined, deviceId: {exact: id}}});
   }
 
-  /** Those that can be chosen, once one was allowed. */
+  /** Lists the selectable devices. Browsers reveal them only after permission is granted. */
   async list() {
     const all = await navigator.mediaDevices?.enumerateDevices() ?? [];
     /** @param {string} kind */
@@ -90,13 +90,13 @@ export class Devices extends EventTarget {
     return this.#tracks[kind]?.getSettings().deviceId ?? '';
   }
 
-  /** @param {string} id of the speaker that the others are heard from */
+  /** @param {string} id the output device */
   hear(id) {
     this.speaker = id;
     this.dispatchEvent(new Event('speaker'));
   }
 
-  /** Shows the screen in place of the camera, or no longer. */
+  /** Toggles sending the screen instead of the camera. */
   async share() {
     if (this.#screen) return this.#unshare();
     const [track] = (await navigator.mediaDevices.getDisplayMedia({video: true}).catch(() => null))?.getVideoTracks() ?? [];
@@ -136,7 +136,7 @@ export class Devices extends EventTarget {
       if (old) this.picture.removeTrack(old);
       if (track) this.picture.addTrack(track);
     }
-    track?.addEventListener('ended', () => this.#tracks[kind] === track && this.#put(kind, null)); // it was pulled out
+    track?.addEventListener('ended', () => this.#tracks[kind] === track && this.#put(kind, null)); // The device was unplugged.
     this.#tell(kind);
   }
 
@@ -146,11 +146,11 @@ export class Devices extends EventTarget {
   }
 
   /**
-   * Tells ten times a second how loud the microphone is, from 0 to 1, until it is told to stop.
+   * Reports the microphone level, from 0 to 1, ten times a second until the returned function is called.
    * @param {(level: number) => void} tell
    */
   listen(tell) {
-    /** @type {AnalyserNode | null} made for the first sound: some machines take a second to get ready */
+    /** @type {AnalyserNode | null} created lazily, because that takes a second on some systems */
     let analyser = null;
     const samples = new Float32Array(512);
     /** @type {MediaStreamTrack | null} */

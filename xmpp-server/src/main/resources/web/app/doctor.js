@@ -1,4 +1,4 @@
-// Whether the server does what it is there for; if not, the cause first, and what mends it.
+// The diagnostics page: shows whether the services work and, if not, the root cause and its remedy.
 import {el, fill} from './dom.js';
 import {command, english, state} from './parts.js';
 import {list, moment, say} from './say.js';
@@ -77,13 +77,13 @@ function wrong({layer, stops, words, cure}, first, known) {
 }
 
 /**
- * The commands in a sentence: they stand in quotes, or behind "type:".
+ * Extracts the commands from a remedy. They are in double quotes or follow "type:".
  * @param {string} advice
  */
 const typed = (advice) => [...advice.matchAll(/"([a-z/]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
 
 /**
- * A command to copy; one of the console's own can be opened here, with what it names filled in.
+ * Shows a command to copy. A console command also gets a link to its prefilled form.
  * @param {string} text
  * @param {import('./verbs.js').Verb[]} known
  */

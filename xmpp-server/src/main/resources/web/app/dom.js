@@ -1,4 +1,4 @@
-// Elements are made here and nowhere else. Text goes in as text: nothing reads markup.
+// Creates all DOM elements. Strings are always inserted as text and never parsed as markup.
 
 /** @typedef {Node | string | number | null | undefined | false} Part */
 /** @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>} Given */
@@ -6,10 +6,10 @@
 const SVG = 'http://www.w3.org/2000/svg';
 
 /**
- * An element of HTML.
+ * Creates an HTML element.
  * @template {keyof HTMLElementTagNameMap} T
  * @param {T} tag
- * @param {Given} [given] attributes, and listeners by names such as `onclick`; false and null leave one out
+ * @param {Given} [given] attributes, and listeners by names such as `onclick`; false and null are omitted
  * @param {...Part} parts
  * @returns {HTMLElementTagNameMap[T]}
  */
@@ -20,7 +20,7 @@ export function el(tag, given = {}, ...parts) {
 }
 
 /**
- * An element of SVG.
+ * Creates an SVG element.
  * @param {string} tag
  * @param {Given} [given]
  * @param {...Part} parts
@@ -51,7 +51,7 @@ const present = (parts) =>
     part === null || part === undefined || part === false ? [] : [typeof part === 'number' ? String(part) : part]);
 
 /**
- * Puts other parts into an element. Who stood on something with an id stands there again.
+ * Replaces an element's children, and restores the focus by ID.
  * @param {Element} into
  * @param {...Part} parts
  */
@@ -62,9 +62,9 @@ export function fill(into, ...parts) {
 }
 
 /**
- * Puts parts into an element only when what they show has changed, so that a page that is looked at keeps still.
+ * Replaces an element's children only if their data has changed, so that the page does not flicker.
  * @param {Element} into
- * @param {unknown} shown what the parts are made from
+ * @param {unknown} shown the data that the children show
  * @param {() => Part[]} make
  */
 export function refill(into, shown, make) {
@@ -76,7 +76,7 @@ export function refill(into, shown, make) {
 }
 
 /**
- * The element of this id, which the page has.
+ * Returns the element with this ID, which must exist.
  * @param {string} id
  */
 export function byId(id) {
@@ -86,7 +86,7 @@ export function byId(id) {
 }
 
 /**
- * Does what can wait until the reader sees something.
+ * Defers work until after the next paint.
  * @param {() => unknown} work
  */
 export const afterPaint = (work) => requestAnimationFrame(() => setTimeout(work));

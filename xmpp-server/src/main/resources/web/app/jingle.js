@@ -1,4 +1,4 @@
-// Session descriptions of browsers (SDP) as Jingle has them (XEP-0166, 0167, 0176, 0293, 0294, 0320, 0338), and back.
+// Converts between SDP and Jingle (XEP-0166, 0167, 0176, 0293, 0294, 0320, 0338).
 import {xml} from './xmpp.js';
 
 export const JINGLE = 'urn:xmpp:jingle:1';
@@ -9,7 +9,7 @@ const ICE = 'urn:xmpp:jingle:transports:ice-udp:1';
 const DTLS = 'urn:xmpp:jingle:apps:dtls:0';
 const GROUP = 'urn:xmpp:jingle:apps:grouping:0';
 const SENDERS = {sendrecv: 'both', sendonly: 'initiator', recvonly: 'responder', inactive: 'none'};
-/** What comes from the wire goes into lines and words of SDP: nothing in it may end one. */
+/** Received values are copied into SDP tokens and lines, so they must not contain separators. */
 const WORD = /^[\x21-\x7e]+$/;
 const LINE = /^[\x20-\x7e]*$/;
 
@@ -21,16 +21,16 @@ const LINE = /^[\x20-\x7e]*$/;
 const all = (section, name) => section.split('\r\n').filter((line) => line.startsWith(`a=${name}:`)).map((line) => line.slice(name.length + 3));
 
 /**
- * Gives the value of an attribute: that of a section, or of the session.
+ * Returns a lookup of attributes in a media section, with the session level as the fallback.
  * @param {string} section
  * @param {string} head
  */
 const first = (section, head) => (/** @type {string} */ name) => all(section, name)[0] ?? all(head, name)[0] ?? '';
 
 /**
- * The elements of a description: one content for each kind of media, and their group.
+ * Converts SDP to one content element per media section, plus their group.
  * @param {string} sdp
- * @param {boolean} initiates whether it is that of who began the session
+ * @param {boolean} initiates whether the SDP is the initiator's
  */
 export function toJingle(sdp, initiates) {
   const [head, ...media] = sdp.split(/\r\n(?=m=)/);
@@ -75,7 +75,7 @@ function content(section, head, initiates) {
   return xml('content', JINGLE, {creator: 'initiator', name: one('mid'), senders: own}, description, transport(one));
 }
 
-/** @param {(name: string) => string} one value of a content, or of the session */
+/** @param {(name: string) => string} one looks up an SDP attribute */
 function transport(one) {
   const [hash, print] = one('fingerprint').split(' ');
   return xml('transport', ICE, {ufrag: one('ice-ufrag'), pwd: one('ice-pwd')}, xml('fingerprint', DTLS, {hash, setup: one('setup')}, print ?? ''));
@@ -93,7 +93,7 @@ function word(of, name) {
 
 /**
  * @param {Element} jingle
- * @param {boolean} initiates whether it comes from who began the session
+ * @param {boolean} initiates whether the initiator sent it
  */
 export function toSdp(jingle, initiates) {
   const contents = [...jingle.children].filter((each) => each.localName === 'content');
@@ -132,7 +132,7 @@ function section(part, initiates) {
 }
 
 /**
- * Other ways for a session that goes on (XEP-0166: `transport-replace`), with the candidates that are known by now.
+ * Returns the transports for an ICE restart (XEP-0166 `transport-replace`), with the candidates gathered so far.
  * @param {string} sdp
  */
 export function transports(sdp) {
@@ -145,7 +145,7 @@ export function transports(sdp) {
 }
 
 /**
- * What we know of the other, with his new ways. All contents take one (BUNDLE).
+ * Applies the peer's new ICE parameters to its SDP. All contents share one transport (BUNDLE).
  * @param {string} sdp
  * @param {Element} jingle
  */
@@ -158,13 +158,13 @@ export function renewed(sdp, jingle) {
 }
 
 /**
- * A way to reach us, as it is found (XEP-0176).
+ * Converts a local ICE candidate to Jingle (XEP-0176).
  * @param {RTCIceCandidate} found
  */
 export const candidate = (found) => xml('content', JINGLE, {creator: 'initiator', name: found.sdpMid},
   xml('transport', ICE, {ufrag: found.usernameFragment}, way(found.candidate.replace(/^candidate:/, ''))));
 
-/** @param {string} line of a candidate */
+/** @param {string} line an SDP candidate */
 function way(line) {
   const [foundation, component, protocol, priority, ip, port, , type, ...more] = line.split(' ');
   /** @param {string} name */
@@ -174,7 +174,7 @@ function way(line) {
 }
 
 /**
- * The ways that a peer tells.
+ * Returns the ICE candidates in a peer's Jingle element.
  * @param {Element} jingle
  * @returns {RTCIceCandidateInit[]}
  */

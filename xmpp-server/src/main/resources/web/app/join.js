@@ -1,4 +1,4 @@
-// A guest joins a call: /join, or /join/<call> with its ID. "?relay" takes no way but the relays.
+// The guest page at /join or /join/<call ID>. "?relay" forces all media through the relays.
 import {showBefore} from './before.js';
 import {Devices} from './devices.js';
 import {afterPaint, byId, el, fill} from './dom.js';
@@ -12,11 +12,11 @@ import {say, speak} from './say.js';
  */
 
 const page = byId('page');
-/** For those who hide their address from the others, and for tests. */
+/** Relay-only mode hides the guest's address from other participants, and is used by tests. */
 const policy = new URLSearchParams(location.search).has('relay') ? 'relay' : 'all';
-/** What a guest can be told; each has two sentences. */
+/** The failure causes shown to guests. Each has a title and an explanation. */
 const CAUSES = ['call', 'full', 'too-often', 'service', 'network', 'relay', 'login', 'bridge', 'media'];
-/** Those that may be different in another network. */
+/** The causes that another network might avoid. */
 const OF_NETWORK = ['network', 'login', 'media'];
 
 const own = new Devices();
@@ -25,7 +25,7 @@ let typed = {id: callOf(location.pathname), name: '', passcode: ''};
 /** @type {Call | null} */
 let call = null;
 
-/** What a call is made of: it is fetched while the guest types. */
+/** Loads the call modules, which are prefetched while the guest types. */
 const parts = () => Promise.all([import('./call.js'), import('./stage.js'), import('./xmpp.js')]);
 
 /** @param {string} path */
@@ -64,7 +64,7 @@ async function join() {
   let stage = null;
   /** @param {import('./relays.js').Verdict} why */
   const stop = ({cause, code}) => {
-    if (call !== now) return; // it was left
+    if (call !== now) return; // The guest has already left.
     call = null;
     stage?.close();
     now.leave();
@@ -87,7 +87,7 @@ async function join() {
 
 /**
  * @param {string} cause
- * @param {string} number of the case
+ * @param {string} number the case number
  */
 function failed(cause, number) {
   const why = CAUSES.includes(cause) ? cause : 'service';
@@ -102,13 +102,13 @@ function failed(cause, number) {
   title.focus();
 }
 
-// Who closes the page is gone for the others at once.
+// Leave explicitly, so that the other participants notice immediately.
 addEventListener('pagehide', () => call?.leave());
 addEventListener('pageshow', (event) => event.persisted && location.reload());
 
 await speak();
 before();
 afterPaint(() => {
-  own.start(); // the browser asks the guest first, who reads the page meanwhile
+  own.start(); // The guest can read the page while the browser asks for permission.
   parts();
 });

@@ -1,4 +1,4 @@
-// What the node answers, as far as pages use it. Types only.
+// Type definitions for the API responses that the pages use.
 
 /**
  * @typedef {object} Peer
@@ -10,7 +10,7 @@
  * @property {boolean} voting
  * @property {boolean} up
  * @property {number | null} lastHeardMillis
- * @property {boolean} [draining] its operator empties it
+ * @property {boolean} [draining] whether the node is being drained
  *
  * @typedef {object} Status `xmpp cluster status`
  * @property {string} state
@@ -28,8 +28,8 @@
  * @property {boolean} answers
  * @property {string} [at]
  * @property {number} [people]
- * @property {number} [guests] among the people
- * @property {number} [delayMicros] to the node and back
+ * @property {number} [guests] included in `people`
+ * @property {number} [delayMicros] the round-trip time
  * @property {number} [relaysUdp]
  * @property {number} [relaysTcp]
  * @property {number} [relaysTls]
@@ -45,15 +45,15 @@
  * @property {number} term
  * @property {string} leader
  * @property {string} from
- * @property {string} [ended] why
- * @property {number} [leaderlessMillis] for how long nobody led after it
+ * @property {string} [ended] why the term ended
+ * @property {number} [leaderlessMillis] the time without a leader after the term
  * @property {Event[]} events
  *
  * @typedef {{type: string, about: string, words: string, cure: string}} Alarm
  * @typedef {{at: string, node: string, level: string, source: string, message: string}} LogLine
  * @typedef {{cause: string, node: string, username?: string, detail: string, count: number, last: string}} Refusal
  *
- * @typedef {object} Rates `xmpp rates`; each list has one number for each `secondsEach`, the latest last
+ * @typedef {object} Rates `xmpp rates`; each list has one value per `secondsEach`, oldest first
  * @property {number} secondsEach
  * @property {string} [since]
  * @property {number[]} stanzas
@@ -61,16 +61,16 @@
  * @property {number[]} bytesRelayed
  * @property {number[]} refusals
  *
- * @typedef {object} Seen all that the dashboard knows, and since when it has been told nothing new
+ * @typedef {object} Seen the dashboard's data
  * @property {Status} status
  * @property {Load | null} load
- * @property {Term[]} terms the latest first
+ * @property {Term[]} terms newest first
  * @property {Alarm[]} alarms
  * @property {Refusal[]} refusals
  * @property {Rates | null} rates
  * @property {LogLine[]} log
  * @property {string} domain
- * @property {number} silentSince 0 while the node answers
+ * @property {number} silentSince when the node stopped responding, or 0
  */
 
 export {};

@@ -1,17 +1,17 @@
-// The way in: name and password, and what was wrong with them.
+// The login form and its error messages.
 import {el, fill, svg} from './dom.js';
 import {brand, command, english, toast} from './parts.js';
 import {say} from './say.js';
 import {logIn, Refusal} from './server.js';
 
-/** What stands below each other refusal, by the status of HTTP. */
+/** The message key for each HTTP status. */
 const REFUSED = /** @type {Record<number, string>} */ ({
   401: 'login.wrong', 403: 'login.no-administrator', 429: 'login.too-often', 0: 'login.no-answer'});
 
 /**
- * Shows the form, and goes on with whoever is let in.
+ * Shows the form, and calls `then` after a successful login.
  * @param {HTMLElement} page
- * @param {{ended: boolean, then: () => void}} how `ended` after a session that was over
+ * @param {{ended: boolean, then: () => void}} how `ended` if a session has just expired
  */
 export function showLogin(page, {ended, then}) {
   document.title = `${say('login')} · Trestle`;

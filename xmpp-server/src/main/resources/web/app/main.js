@@ -1,4 +1,4 @@
-// The administrators' page: who is here, and which view the address names.
+// The entry point of the administration page: login and routing by URL fragment.
 import {afterPaint, byId, el, fill} from './dom.js';
 import {showLogin} from './login.js';
 import {brand} from './parts.js';
@@ -7,13 +7,13 @@ import {logOut, whoAmI} from './server.js';
 
 const top = byId('top');
 const page = byId('page');
-/** Ends the view that is shown. */
+/** Aborts the current view. */
 let view = new AbortController();
 
 const PAGES = [['#/', 'nav.cluster'], ['#/doctor', 'nav.doctor'], ['#/do/xmpp/sessions', 'nav.sessions'], ['#/do/xmpp/user/list', 'nav.users'], ['#/do/xmpp/callbridge/list', 'nav.bridges'],
   ['#/do/turn/relays', 'nav.relays'], ['#/do/pki/list', 'nav.certificates'], ['#/do/xmpp/log', 'nav.log'], ['#/commands', 'nav.commands']];
 
-/** What stands above every view, for whoever is logged in. */
+/** Renders the header for a logged-in user. */
 function head() {
   fill(top,
     el('a', {class: 'skip', href: '#page', onclick: (/** @type {Event} */ event) => { event.preventDefault(); focusOn(page); }}, say('skip')),
@@ -25,14 +25,14 @@ function head() {
 
 /**
  * @param {string} node
- * @param {string} domain empty before there is one
+ * @param {string} domain empty until a domain is set
  */
 function tell(node, domain) {
   const where = document.getElementById('where');
   if (where) where.textContent = domain ? say('where', {domain, node}) : node;
 }
 
-/** What most people come for: it is fetched while they type their password. */
+/** Loads the default view, which is prefetched while the user logs in. */
 const dashboard = () => import('./dashboard.js');
 
 async function leave() {
@@ -40,7 +40,7 @@ async function leave() {
   letIn(false);
 }
 
-/** @param {boolean} ended whether a session was over */
+/** @param {boolean} ended whether a session has just expired */
 function letIn(ended) {
   view.abort();
   top.hidden = true;
@@ -54,7 +54,7 @@ function focusOn(element) {
   title?.focus();
 }
 
-/** Shows what the address names: `#/do/xmpp/sessions?part=alice`. */
+/** Shows the view that the URL fragment names, such as `#/do/xmpp/sessions?part=alice`. */
 async function show() {
   view.abort();
   view = new AbortController();

@@ -1,12 +1,12 @@
-// Puts into words what came through the relays, and what somebody can do about the rest.
+// Summarizes the results of the network check and suggests remedies.
 import {list, moment, say} from './say.js';
 
 /**
  * @typedef {{kind: 'udp' | 'tcp' | 'tls', port: number, url: string}} Way
  * @typedef {{host: string, ways: Way[]}} Relay
- * @typedef {Way & {host: string, outcome: import('./probe.js').Outcome | null}} Try without an outcome while it goes on
+ * @typedef {Way & {host: string, outcome: import('./probe.js').Outcome | null}} Try the outcome is null while the probe runs
  *
- * @typedef {object} Track all relays by one way
+ * @typedef {object} Track the combined result of all relays for one transport and port
  * @property {'udp' | 'tcp' | 'tls'} kind
  * @property {number} port
  * @property {'going' | 'open' | 'closed'} is
@@ -14,7 +14,7 @@ import {list, moment, say} from './say.js';
  */
 
 /**
- * The ways, the best first.
+ * Groups the probes by transport and port, best first.
  * @param {Try[]} tries
  * @returns {Track[]}
  */
@@ -58,14 +58,14 @@ export function judge(tries) {
 }
 
 /**
- * Relays that none of the ways reached, while others were.
+ * Returns the relays that no transport reached.
  * @param {Try[]} tries
  */
 const dead = (tries) => [...new Set(tries.map((each) => each.host))]
   .filter((host) => tries.every((each) => each.host !== host || !each.outcome?.open));
 
 /**
- * What whoever runs the network is asked for.
+ * Composes the request to the network administrator.
  * @param {string} begin
  * @param {Try[]} tries
  * @param {Track[]} all
@@ -75,7 +75,7 @@ const letter = (begin, tries, all) =>
     say('check.letter.to'), [...new Set(tries.map((each) => `  ${each.host}`))].join('\n'), say('check.letter.end')].join('\n\n');
 
 /**
- * Everything, for whoever wants to know more.
+ * Composes the full report.
  * @param {Try[]} tries
  * @param {string} address as the server sees it
  */

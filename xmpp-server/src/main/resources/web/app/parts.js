@@ -1,12 +1,12 @@
-// Small things that several pages show.
+// Small components shared by several pages.
 import {el, svg} from './dom.js';
 import {say} from './say.js';
 
-/** @typedef {'well' | 'care' | 'stop' | 'rest'} Sign how something is; its word always stands beside it */
+/** @typedef {'well' | 'care' | 'stop' | 'rest'} Sign a status icon, always shown with a label */
 
 /**
- * The sign and the name of the product. They stand in each page's HTML, too, so that something is seen before scripts are there.
- * @param {string} [home] where it leads
+ * The logo and product name. Each page's HTML repeats them, so that they appear before the scripts load.
+ * @param {string} [home] the link target
  */
 export const brand = (home = '/') =>
   el('a', {class: 'brand', href: home},
@@ -16,7 +16,7 @@ export const brand = (home = '/') =>
     'Trestle');
 
 /**
- * Says something for a moment.
+ * Shows a temporary notification.
  * @param {string} words
  */
 export function toast(words) {
@@ -27,7 +27,7 @@ export function toast(words) {
 }
 
 /**
- * Takes a text into the clipboard, and says so.
+ * Copies text to the clipboard and shows a confirmation.
  * @param {string} text
  */
 export async function copy(text) {
@@ -40,7 +40,7 @@ export async function copy(text) {
 }
 
 /**
- * A command to take along. It breaks between its words.
+ * Shows a command with a copy button. Lines wrap only between words.
  * @param {string} text
  */
 export const command = (text) =>
@@ -49,14 +49,14 @@ export const command = (text) =>
     el('button', {class: 'button little', type: 'button', onclick: () => copy(text)}, say('copy')));
 
 /**
- * A state in its sign and its word.
+ * Shows a status icon with its label.
  * @param {Sign} sign
  * @param {string} word
  */
 export const state = (sign, word) => el('span', {class: `sign ${sign}`}, word);
 
 /**
- * A word that the node says in English, whatever the page speaks.
+ * Marks text from the node as English, regardless of the page's language.
  * @param {string} text
  */
 export const english = (text) => el('bdi', {lang: 'en', dir: 'ltr'}, text);
@@ -65,11 +65,11 @@ export const english = (text) => el('bdi', {lang: 'en', dir: 'ltr'}, text);
  * @typedef {object} Column
  * @property {string} name
  * @property {boolean} [number]
- * @property {boolean} [lesser] left out on a telephone
+ * @property {boolean} [lesser] hidden on narrow screens
  */
 
 /**
- * A table whose first cells name its rows. It scrolls by itself when it is wider than its place.
+ * Creates a table whose first column holds the row headers. It scrolls horizontally if it is too wide.
  * @param {string} label
  * @param {Column[]} columns
  * @param {import('./dom.js').Part[][]} rows
@@ -85,7 +85,7 @@ export function table(label, columns, rows) {
 }
 
 /**
- * What there is when there is nothing.
+ * Creates the placeholder for an empty list.
  * @param {string} title
  * @param {...import('./dom.js').Part} more
  */

@@ -1,45 +1,45 @@
-// Sound and picture between two people in a call: one Jingle session (XEP-0166), through the address that the call gives each.
+// The media connection to one other participant: a Jingle session (XEP-0166) between their JIDs in the call.
 import {candidate, candidates, JINGLE, renewed, toJingle, toSdp, transports} from './jingle.js';
 import {Refused, xml} from './xmpp.js';
 
 const KINDS = ['audio', 'video'];
-/** What servers and calls answer for somebody who is not there any more. */
+/** The error conditions that mean that the participant has left. */
 const NOBODY = ['service-unavailable', 'recipient-unavailable', 'item-not-found', 'remote-server-timeout'];
-/** For the pictures that we send to all together, in bits a second: what most lines carry upwards. */
+/** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
 const UPWARDS = 3_000_000;
-/** Sound or picture that stand still for so long have lost their way, in milliseconds. Browsers notice it after some seconds. */
+/** Media that stalls for this many milliseconds triggers an ICE restart. Browsers take seconds to notice. */
 const STILL = 500;
-/** A line that falters again and again does not get another way each time. */
+/** The minimum time between ICE restarts, in milliseconds. */
 const REST = 3_000;
 
 /**
- * @typedef {object} Way how we get to others
+ * @typedef {object} Way the signaling and media dependencies
  * @property {import('./client.js').Client} client
  * @property {RTCConfiguration} network
- * @property {(kind: string) => MediaStreamTrack | null} track of ours
- * @property {() => Promise<void>} refresh gets the relays that live
+ * @property {(kind: string) => MediaStreamTrack | null} track returns a local track
+ * @property {() => Promise<void>} refresh fetches the available relays
  */
 
-/** It tells `change`. */
+/** Emits `change`. */
 export class Peer extends EventTarget {
   stream = new MediaStream();
   /** @type {RTCPeerConnectionState} */
   state = 'new';
-  /** Whether the other was not there. */
+  /** Whether the session failed because the participant has left. */
   missing = false;
   #work = Promise.resolve();
   /** @type {RTCIceCandidateInit[]} */
   #early = [];
-  /** The last sound or picture, by the browser's time, and when we saw that it came. */
+  /** The timestamp of the last media packet, and when it was noticed. */
   #came = {last: 0, seen: 0};
-  /** When another way was looked for. */
+  /** The time of the last ICE restart. */
   #renewedAt = -Infinity;
 
   /**
    * @param {Way} way
-   * @param {string} jid where the other is reached
-   * @param {string} sid of the session
-   * @param {boolean} initiates whether the session is ours
+   * @param {string} jid the participant's JID
+   * @param {string} sid the session ID
+   * @param {boolean} initiates whether this side is the initiator
    */
   constructor(way, jid, sid, initiates) {
     super();
@@ -53,13 +53,13 @@ export class Peer extends EventTarget {
       this.dispatchEvent(new Event('change'));
     });
     this.connection.addEventListener('icecandidate', ({candidate: found}) => {
-      // Jingle has no candidates of TCP; browsers would not answer them.
+      // Jingle ICE-UDP has no TCP candidates, and browsers would not answer them.
       if (found?.candidate && found.protocol === 'udp') this.#then(() => { this.#ask('transport-info', candidate(found)).catch(() => undefined); });
     });
     this.connection.addEventListener('connectionstatechange', () => this.#is(this.connection.connectionState));
   }
 
-  /** Begins the session. */
+  /** Initiates the session. */
   call() {
     for (const kind of KINDS) this.connection.addTransceiver(this.way.track(kind) ?? kind, {direction: 'sendrecv'});
     this.#then(async () => {
@@ -69,7 +69,7 @@ export class Peer extends EventTarget {
   }
 
   /**
-   * Takes what the other says about the session.
+   * Handles a Jingle request from the peer.
    * @param {Element} jingle
    */
   take(jingle) {
@@ -86,25 +86,25 @@ export class Peer extends EventTarget {
       } else if (action === 'session-accept') {
         await this.connection.setRemoteDescription({type: 'answer', sdp: toSdp(jingle, false)});
       } else if (action === 'transport-replace') {
-        // Both have lost their way: that of who began the session counts.
+        // Both sides restarted ICE at once; the initiator wins.
         if (this.initiates && this.connection.signalingState !== 'stable') return;
         this.#renews();
         await this.#refresh();
         await this.connection.setRemoteDescription({type: 'offer', sdp: this.#renewed(jingle)});
         await this.connection.setLocalDescription();
-        this.#ask('transport-accept', ...this.#transports()).catch(() => undefined); // we shall be asked again
+        this.#ask('transport-accept', ...this.#transports()).catch(() => undefined); // The peer retries.
       } else if (action === 'transport-accept' && this.connection.signalingState === 'have-local-offer') {
         await this.connection.setRemoteDescription({type: 'answer', sdp: this.#renewed(jingle)});
       }
       this.#early.push(...candidates(jingle));
       if (!this.connection.remoteDescription) return;
-      // A way that this browser does not know is none.
+      // Ignore candidates that this browser does not support.
       for (const each of this.#early.splice(0)) await this.connection.addIceCandidate(each).catch(() => undefined);
     });
   }
 
   /**
-   * Sends another track of this kind, or none.
+   * Replaces or removes the outgoing track of this kind.
    * @param {string} kind
    */
   async replace(kind) {
@@ -114,9 +114,9 @@ export class Peer extends EventTarget {
   }
 
   /**
-   * Shares the line between so many.
+   * Divides the uplink among the participants.
    * @param {number} people
-   * @param {number} smaller by how much the picture is
+   * @param {number} smaller the factor by which to scale the video down
    */
   async limit(people, smaller) {
     const sender = this.connection.getSenders().find(({track}) => track?.kind === 'video');
@@ -124,21 +124,21 @@ export class Peer extends EventTarget {
     if (!sender || !how?.encodings?.length) return;
     how.encodings[0].maxBitrate = Math.round(UPWARDS / people);
     how.encodings[0].scaleResolutionDownBy = smaller;
-    await sender.setParameters(how).catch(() => undefined); // it is on its way out
+    await sender.setParameters(how).catch(() => undefined); // The connection is closing.
   }
 
-  /** How loud the other is, from 0 to 1. */
+  /** Returns the peer's audio level, from 0 to 1. */
   loudness() {
     const heard = this.connection.getReceivers().find((each) => each.track.kind === 'audio');
     return heard?.getSynchronizationSources()[0]?.audioLevel ?? 0;
   }
 
-  /** Whether sound and picture come, or may again in a moment. */
+  /** Whether media is flowing or may recover shortly. */
   get lives() {
     return ['connected', 'disconnected'].includes(this.state);
   }
 
-  /** Looks for another way when nothing comes any more: a relay may have died. */
+  /** Restarts ICE if media has stalled, since a relay may have failed. */
   watch() {
     const last = Math.max(0, ...this.connection.getReceivers().flatMap((each) => each.getSynchronizationSources()).map(({timestamp}) => timestamp));
     const now = performance.now();
@@ -146,7 +146,7 @@ export class Peer extends EventTarget {
     else if (last && now - this.#came.seen > STILL && now - this.#renewedAt > REST) this.#renew();
   }
 
-  /** An ICE restart. */
+  /** Performs an ICE restart. */
   #renew() {
     this.#renews();
     this.#then(async () => {
@@ -157,13 +157,13 @@ export class Peer extends EventTarget {
     });
   }
 
-  /** Once is enough until something comes again: the other may have turned everything off. */
+  /** Suppresses further restarts until media arrives, since the peer may have turned off all of its devices. */
   #renews() {
     this.#came.seen = Infinity;
     this.#renewedAt = performance.now();
   }
 
-  /** The call bridge may have lost its server, too: it is said again until there is an answer. */
+  /** Repeats the offer until it is answered, because the call bridge may have lost its server too. */
   async #insist() {
     while (this.state !== 'closed' && this.connection.signalingState === 'have-local-offer') {
       this.#ask('transport-replace', ...this.#transports()).catch(() => undefined);
@@ -171,7 +171,7 @@ export class Peer extends EventTarget {
     }
   }
 
-  /** Says good-bye, so that the other need not wait for sound. */
+  /** Terminates the session explicitly, so that the peer does not wait for a timeout. */
   terminate() {
     this.way.client.send(xml('iq', 'jabber:client', {type: 'set', id: crypto.randomUUID(), to: this.jid},
       xml('jingle', JINGLE, {action: 'session-terminate', sid: this.sid}, xml('reason', JINGLE, {}, xml('success', JINGLE)))));
@@ -203,13 +203,13 @@ export class Peer extends EventTarget {
     return toJingle(this.connection.localDescription?.sdp ?? '', this.initiates);
   }
 
-  /** Browsers take a new way at once only when it is the first choice, as the old one was: dead relays must not be in the list. */
+  /** Removes failed relays. Browsers switch immediately only to a candidate with the same top priority as the old one. */
   async #refresh() {
     await this.way.refresh();
     this.connection.setConfiguration({...this.way.network, bundlePolicy: 'max-bundle'});
   }
 
-  /** @param {Element} jingle with other ways to the other */
+  /** @param {Element} jingle contains the peer's new transport */
   #renewed(jingle) {
     return renewed(this.connection.remoteDescription?.sdp ?? '', jingle);
   }
@@ -227,7 +227,7 @@ export class Peer extends EventTarget {
   }
 
   /**
-   * One step after the other, as they came.
+   * Runs steps sequentially, in the order of submission.
    * @param {() => unknown} step
    */
   #then(step) {

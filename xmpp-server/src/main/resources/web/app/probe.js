@@ -1,14 +1,14 @@
-// Sends data through one relay by one way, from this page to this page: two peers that may take nothing but the relay.
+// Probes one relay URL by sending data between two relay-only peer connections in this page.
 
 const MESSAGES = 5;
 
 /**
  * @typedef {object} Outcome
  * @property {boolean} open
- * @property {number} millis of one message there and back; 0 when none came
- * @property {'open' | 'silent' | 'refused' | 'lost'} cause `silent`: nothing answered; `refused`: the relay did; `lost`: the relay
- *     answered, and no data came through it
- * @property {string} detail what the browser says, for the report
+ * @property {number} millis the round-trip time, or 0 if no message arrived
+ * @property {'open' | 'silent' | 'refused' | 'lost'} cause `silent`: no response; `refused`: an error response; `lost`: the relay
+ *     responded but relayed no data
+ * @property {string} detail the browser's error, for the report
  */
 
 /**
@@ -54,14 +54,14 @@ function follow(from, to, seen) {
   });
   from.addEventListener('icecandidateerror', (event) => {
     const {errorCode, errorText} = /** @type {RTCPeerConnectionIceErrorEvent} */ (event);
-    // 701: the browser never got an answer; other codes are the relay's.
+    // 701 means no response; codes below 700 come from the relay.
     if (errorCode < 700) seen.refused = true;
     seen.detail = `${errorCode} ${errorText}`.trim();
   });
 }
 
 /**
- * The quickest of some messages.
+ * Returns the shortest round-trip time of several messages.
  * @param {RTCPeerConnection} caller
  * @param {RTCPeerConnection} callee
  * @returns {Promise<number>}

@@ -1,17 +1,17 @@
-// The relays that a call may use (XEP-0215), and whether one of them gives us an address.
+// Selects the relays for a call (XEP-0215) and checks that one of them grants an allocation.
 
 const SERVICES = 'urn:xmpp:extdisco:2';
-/** In milliseconds. The browser gives up by itself before that. */
+/** The timeout in milliseconds. The browser normally gives up earlier. */
 const PATIENCE = 40_000;
 
 /**
- * @typedef {{cause: 'network' | 'relay' | 'media' | 'login' | 'bridge', code: number}} Verdict why somebody is not in a call:
- *     `network`: no relay has answered; `relay`: they refuse, with this code; `media`: they answer, and nobody is reached; `login`: the
- *     server does not have us; `bridge`: the call does not
+ * @typedef {{cause: 'network' | 'relay' | 'media' | 'login' | 'bridge', code: number}} Verdict why joining failed:
+ *     `network`: no relay responded; `relay`: they refused with this code; `media`: no peer was reached; `login`: the
+ *     XMPP login failed; `bridge`: the call refused the guest
  */
 
 /**
- * Every way to the nearest relay, and another one that can take over. More would only make calls slow to begin.
+ * Returns the nearest relay for each transport, plus a fallback. More would slow down call setup.
  * @param {Element} answer
  * @returns {RTCIceServer[]}
  */
@@ -32,19 +32,19 @@ export function servers(answer) {
 }
 
 /**
- * Asks the relays for an address; null when one gives it.
+ * Requests an allocation from the relays, and resolves to null if one succeeds.
  * @param {RTCIceServer[]} iceServers
  * @returns {Promise<Verdict | null>}
  */
 export function check(iceServers) {
-  if (!iceServers.length) return Promise.resolve(null); // everybody is to be reached directly
+  if (!iceServers.length) return Promise.resolve(null); // All connections are direct.
   const connection = new RTCPeerConnection({iceServers, iceTransportPolicy: 'relay'});
   let refusal = 0;
   /** @type {Promise<Verdict | null>} */
   const verdict = new Promise((done) => {
     const none = () => done(refusal ? {cause: 'relay', code: refusal} : {cause: 'network', code: 0});
     connection.addEventListener('icecandidate', ({candidate}) => (candidate?.candidate ? done(null) : candidate || none()));
-    // 701: the browser never got an answer; other codes are the relay's.
+    // 701 means no response; codes below 700 come from the relay.
     connection.addEventListener('icecandidateerror', ({errorCode}) => { if (errorCode < 700) refusal = errorCode; });
     setTimeout(none, PATIENCE);
   });

@@ -1,4 +1,4 @@
-// Shows what any command answers: its fields with their values, lists of things as tables.
+// Renders the JSON result of any command: fields as a definition list and arrays as tables.
 import {el} from './dom.js';
 import {command, english, state, table} from './parts.js';
 import {moment, say} from './say.js';
@@ -27,7 +27,7 @@ export function result(answer) {
 }
 
 /**
- * Fields without parts first, then the lists, each below its name.
+ * Renders the scalar fields first, then each nested value under its name.
  * @param {Record<string, any>} value
  * @returns {HTMLElement}
  */
@@ -55,7 +55,7 @@ function rows(name, all) {
 }
 
 /**
- * Values by names that the command has found.
+ * Renders an object with arbitrary keys as a table.
  * @param {string} name
  * @param {Record<string, any>} value
  */

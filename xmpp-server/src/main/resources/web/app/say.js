@@ -1,4 +1,4 @@
-// Texts are whole sentences by language, with named places: {"lost": "{node} is lost"}.
+// Localization. Each text is a whole sentence with named placeholders: {"lost": "{node} is lost"}.
 
 const LANGUAGES = ['en', 'fr', 'zh-Hant', 'ar'];
 const RIGHT_TO_LEFT = ['ar'];
@@ -8,8 +8,8 @@ let texts = {};
 let language = 'en';
 
 /**
- * The first language of the reader's that there are texts in.
- * @param {readonly string[]} wanted as the browser has them: `fr-CA`, `zh-TW`
+ * Returns the user's most preferred supported language.
+ * @param {readonly string[]} wanted the browser's language tags: `fr-CA`, `zh-TW`
  */
 export function pick(wanted) {
   for (const each of wanted) {
@@ -19,7 +19,7 @@ export function pick(wanted) {
   return 'en';
 }
 
-/** Gets the texts, and says to the browser what is read, and from where. */
+/** Loads the texts and sets the document's language and direction. */
 export async function speak() {
   language = pick(navigator.languages);
   const [english, own] = await Promise.all([load('en'), language === 'en' ? {} : load(language)]);
@@ -38,7 +38,7 @@ async function load(which) {
 }
 
 /**
- * The sentence of this name.
+ * Returns the text for a key, with its placeholders filled in.
  * @param {string} key
  * @param {Record<string, string | number>} [places]
  */
@@ -48,18 +48,18 @@ export function say(key, places = {}) {
 }
 
 /**
- * Whether there is such a text.
+ * Returns whether a text exists for the key.
  * @param {string} key
  */
 export const has = (key) => key in texts;
 
 /**
- * A name keeps its own direction within a sentence from right to left (U+2068, U+2069).
+ * Isolates the direction of a value inside a right-to-left sentence (U+2068, U+2069).
  * @param {string} word
  */
 const apart = (word) => (document.documentElement.dir === 'rtl' ? `\u2068${word}\u2069` : word);
 
-/** Digits as in addresses and commands. */
+/** Arabic uses Latin digits, to match addresses and commands. */
 const locale = () => (language === 'ar' ? 'ar-u-nu-latn' : language);
 
 /**
@@ -69,7 +69,7 @@ const locale = () => (language === 'ar' ? 'ar-u-nu-latn' : language);
 export const number = (value, how) => new Intl.NumberFormat(locale(), how).format(value);
 
 /**
- * A moment: the time alone when it was today.
+ * Formats a timestamp, omitting the date if it is today.
  * @param {string | number | Date} at
  */
 export function moment(at) {
@@ -79,7 +79,7 @@ export function moment(at) {
 }
 
 /**
- * The time of day to the millisecond, as wide for each line of a log.
+ * Formats the time of day with milliseconds and a fixed width, for log lines.
  * @param {string} at
  */
 export const clock = (at) => new Intl.DateTimeFormat('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3}).format(new Date(at));
@@ -87,7 +87,7 @@ export const clock = (at) => new Intl.DateTimeFormat('en-GB', {hour: '2-digit', 
 const UNITS = /** @type {const} */ ([['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]]);
 
 /**
- * How long, in its largest unit.
+ * Formats a duration in its largest unit.
  * @param {number} seconds
  */
 export function span(seconds) {
@@ -96,13 +96,13 @@ export function span(seconds) {
 }
 
 /**
- * The same for what may be over in a moment.
+ * Formats a duration that may be shorter than a second.
  * @param {number} millis
  */
 export const lasting = (millis) => (millis < 1000 ? say('millis', {count: millis}) : span(millis / 1000));
 
 /**
- * Names one after the other, as the language does it.
+ * Formats a list according to the language.
  * @param {string[]} names
  */
 export const list = (names) => new Intl.ListFormat(locale()).format(names);

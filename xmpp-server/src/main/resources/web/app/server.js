@@ -1,10 +1,10 @@
-// What the node is asked. Commands are those of its console, and so are their answers.
+// The client for the node's HTTP API, which runs console commands.
 
-/** An answer that says why something was not done. */
+/** A failed request. */
 export class Refusal extends Error {
   /**
    * @param {string} words
-   * @param {number} status of HTTP; 0 when the node did not answer
+   * @param {number} status the HTTP status, or 0 if the node did not respond
    */
   constructor(words, status) {
     super(words);
@@ -14,7 +14,7 @@ export class Refusal extends Error {
 
 const PATIENCE = 15_000;
 const LOGIN = '/api/login';
-/** Says that one of our own pages asks: the browser shows no window of its own for passwords, and no other page can send it. */
+/** Marks requests from these pages. The header prevents CSRF and suppresses the browser's password dialog. */
 const OURS = {'x-trestle': '1'};
 
 /**
@@ -30,12 +30,12 @@ async function ask(path, how = {}) {
     throw new Refusal(String(silent), 0);
   }
   const told = await answer.json().catch((broken) => {
-    if (answer.ok) throw new Refusal(String(broken), 0); // the node ended, or the line did, in the middle of its answer
+    if (answer.ok) throw new Refusal(String(broken), 0); // The response was truncated.
     return {};
   });
   if (answer.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: told.error}));
   if (told.success === false && told.error) throw new Refusal(told.error, answer.status);
-  // A command that found something wrong answers what it found.
+  // A check that finds a problem returns an error status with a normal result.
   if (!answer.ok && Object.keys(told).length === 0) throw new Refusal(answer.statusText, answer.status);
   return told;
 }
@@ -47,11 +47,11 @@ async function ask(path, how = {}) {
 const send = (path, fields) =>
   ask(path, {method: 'POST', headers: {...OURS, 'content-type': 'application/json'}, body: JSON.stringify(fields)});
 
-/** @param {string} words of a command: `xmpp cluster status` */
+/** @param {string} words a command, such as `xmpp cluster status` */
 const place = (words) => `/api/v2/${words.split(' ').map(encodeURIComponent).join('/')}`;
 
 /**
- * Runs a command that changes nothing.
+ * Runs a read-only command.
  * @param {string} words
  * @param {Record<string, unknown>} [fields]
  */
@@ -64,13 +64,13 @@ export function look(words, fields = {}) {
 }
 
 /**
- * Runs a command whose fields are sent as content.
+ * Runs a command with its fields in a POST body.
  * @param {string} words
  * @param {Record<string, unknown>} [fields]
  */
 export const change = (words, fields = {}) => send(place(words), fields);
 
-/** Whether whoever is logged in may only look. */
+/** Whether the logged-in user has read-only access. */
 export let onlyLooks = false;
 
 /**
@@ -82,7 +82,7 @@ function admitted(person) {
   return person;
 }
 
-/** Who is logged in, or null. */
+/** Returns the logged-in user, or null. */
 export async function whoAmI() {
   const answer = await fetch(LOGIN, {headers: OURS});
   return answer.ok ? admitted(await answer.json()) : null;
@@ -96,5 +96,5 @@ export const logIn = async (user, password) => admitted(await send(LOGIN, {user,
 
 export const logOut = () => send('/api/logout', {});
 
-/** The relays, and a credential for them that is good for some minutes. */
+/** Fetches the relays and a short-lived credential for them. */
 export const relays = () => ask('/api/relays');

@@ -1,4 +1,4 @@
-// What is seen in a call: a tile for each, the controls, and who speaks.
+// The call view: a tile per participant, the controls and the speaking indicator.
 import {button, choices, device, icon, picture, screen} from './controls.js';
 import {el, fill} from './dom.js';
 import {copy} from './parts.js';
@@ -11,13 +11,13 @@ import {say} from './say.js';
  */
 
 const SPEAKS = 0.02;
-/** From so many people on, our own picture is a tile like the others. */
+/** With this many participants or more, the local preview becomes a regular tile. */
 const MANY = 4;
-/** Most often another server has us back before anybody notices, in milliseconds. */
+/** The delay in milliseconds before the reconnection notice appears. Failover usually finishes sooner. */
 const NOTICED = 2_000;
 
 /**
- * The first letters of a name, where there is no picture.
+ * Returns the initials that are shown when there is no video.
  * @param {string} name
  */
 const initials = (name) => name.split(/\s+/).slice(0, 2).map((word) => [...word][0] ?? '').join('');
@@ -28,7 +28,7 @@ export class Stage {
   #end = new AbortController();
   #tiled = el('div', {class: 'stage'});
   #link = el('span', {class: 'good'});
-  /** What somebody who does not see the page is told. */
+  /** The live region for screen readers. */
   #told = el('p', {class: 'unseen', role: 'status'});
   #away = el('div', {class: 'over', role: 'status', hidden: true});
   #own = el('figure', {class: 'tile own'});
@@ -109,7 +109,7 @@ export class Stage {
     const face = el('span', {class: 'face', 'aria-hidden': 'true'}), who = el('figcaption', {class: 'who'});
     const made = {tile: el('figure', {class: 'tile'}, face, who), face, who, name, stream: null};
     this.#tiles.set(jid, made);
-    this.#own.before(made.tile); // the others stay where they are: a picture that is moved would stop
+    this.#own.before(made.tile); // Moving an existing video element would pause it.
     fill(this.#told, say('join.came', {name}));
     return made;
   }
@@ -127,7 +127,7 @@ export class Stage {
       this.#hear(tile.tile);
     }
     const far = peer?.state !== 'connected';
-    tile.tile.classList.toggle('blind', !peer?.lives || shows === 'nothing'); // a picture that stops for a moment stays
+    tile.tile.classList.toggle('blind', !peer?.lives || shows === 'nothing'); // A briefly stalled video stays visible.
     tile.tile.classList.toggle('whole', shows === 'screen');
     tile.name = name;
     fill(tile.face, initials(name));
@@ -135,10 +135,10 @@ export class Stage {
       !audible && el('span', {class: 'unseen'}, say('join.muted')), far && el('span', {class: 'soft'}, say('join.link.poor')));
   }
 
-  /** @param {HTMLElement} tile that is to be heard from the speaker that was chosen */
+  /** @param {HTMLElement} tile the tile to play on the selected speaker */
   #hear(tile) {
     const video = tile.querySelector('video');
-    if (video && 'setSinkId' in video) video.setSinkId(this.call.own.speaker).catch(() => undefined); // it was pulled out
+    if (video && 'setSinkId' in video) video.setSinkId(this.call.own.speaker).catch(() => undefined); // The device was unplugged.
   }
 
   #listen() {

@@ -1,4 +1,4 @@
-// What is left to set up until people can call, and one node may fail.
+// The setup checklist, which ends with a cluster that supports calls and tolerates a node failure.
 import {el} from './dom.js';
 import {command} from './parts.js';
 import {say} from './say.js';
@@ -6,13 +6,13 @@ import {onlyLooks} from './server.js';
 
 /**
  * @typedef {import('./kinds.js').Seen} Seen
- * @typedef {{name: string, typed: string, done: boolean}} Step `name` of its texts, and what is typed on the console
+ * @typedef {{name: string, typed: string, done: boolean}} Step `name` selects its texts; `typed` is its console command
  */
 
 const ENOUGH = 3;
 
 /**
- * All of them; none when nothing is left, or for somebody who may not do them.
+ * Returns all steps, or none if setup is complete or the user has read-only access.
  * @param {Seen} seen
  * @returns {Step[]}
  */

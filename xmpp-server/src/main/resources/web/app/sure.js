@@ -1,4 +1,4 @@
-// Asks before something is gone: says what is lost, shows the console's command, and wants the name typed.
+// Confirms a destructive command: shows its effect and its console form, and requires the target's name to be typed.
 import {el} from './dom.js';
 import {command, english} from './parts.js';
 import {has, say} from './say.js';
@@ -6,7 +6,7 @@ import {look} from './server.js';
 import {isOption, nameOf, typed} from './verbs.js';
 
 /**
- * What it is done to: the first thing that was named, or this node.
+ * Returns the command's target: its first argument, or else this node.
  * @param {import('./verbs.js').Verb} verb
  * @param {Record<string, unknown>} fields
  */
@@ -18,7 +18,7 @@ async function aim(verb, fields) {
 }
 
 /**
- * Whether somebody is sure.
+ * Shows the dialog and returns whether the user confirmed.
  * @param {import('./verbs.js').Verb} verb
  * @param {Record<string, unknown>} fields
  * @returns {Promise<boolean>}
@@ -36,7 +36,7 @@ export async function sure(verb, fields) {
       el('div', {class: 'field'}, el('label', {for: 'sure'}, say('sure.type', {name})), input),
       el('div', {}, el('p', {class: 'small soft'}, say('on-console')), command(typed(verb, fields))),
       el('div', {class: 'actions'}, go, el('button', {class: 'button', value: '', formnovalidate: true}, say('sure.no')))));
-  // Enter in the field presses the first button, which is closed until the name is right.
+  // Enter activates the first button, which is disabled until the name matches.
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {

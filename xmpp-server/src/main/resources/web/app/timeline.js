@@ -1,4 +1,4 @@
-// What has happened to the cluster: each leader, why the one before it led no longer, and who moved.
+// The cluster's history: each leader, why the previous term ended, and which call bridges moved.
 import {el} from './dom.js';
 import {empty} from './parts.js';
 import {has, lasting, list, moment, say} from './say.js';
@@ -22,7 +22,7 @@ export function timeline(seen) {
 }
 
 /**
- * Why the one before led no longer, and for how long nobody did.
+ * Describes why the previous term ended and how long there was no leader.
  * @param {Term | undefined} before
  */
 function ending(before) {
@@ -33,7 +33,7 @@ function ending(before) {
 }
 
 /**
- * What else happened while it led; call bridges that went the same way are told together.
+ * Describes the events of a term. Call bridges that made the same move are grouped.
  * @param {Term} term
  */
 function events({events: all}) {

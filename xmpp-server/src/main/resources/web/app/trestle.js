@@ -1,4 +1,4 @@
-// The cluster as what its name says: a deck on legs. It is drawn at its true size for each width, so that text stays text.
+// Draws the cluster as a trestle bridge with one leg per node. It is redrawn for each width, so that text is never scaled.
 import {svg} from './dom.js';
 import {say} from './say.js';
 
@@ -10,13 +10,13 @@ import {say} from './say.js';
  *
  * @typedef {object} Wagon a call bridge on the deck
  * @property {string} name
- * @property {string} node the one that it is on; empty when it is on none
+ * @property {string} node the node that it is connected to, or empty
  *
- * @typedef {{legs: Leg[], wagons: Wagon[], open: boolean, old: boolean}} Trestle `open`: without a majority nobody gets across
+ * @typedef {{legs: Leg[], wagons: Wagon[], open: boolean, old: boolean}} Trestle `open`: the deck is broken because there is no quorum
  */
 
 const NARROW = 520;
-const LETTER = 7.1; // the width of most letters at the size of the names
+const LETTER = 7.1; // The typical character width of a label, in pixels.
 
 /**
  * @param {string} text
@@ -72,7 +72,7 @@ function brace(from, to, deck, plate, linked, open) {
 }
 
 /**
- * The deck in pieces.
+ * Draws the broken deck.
  * @param {number} pieces
  * @param {number} column
  * @param {number} width
@@ -88,7 +88,7 @@ function broken(pieces, column, width, deck) {
 }
 
 /**
- * Call bridges above their node; on a narrow page one on the other.
+ * Draws the call bridges above their node, stacked on narrow screens.
  * @param {Wagon[]} wagons
  * @param {number} middle
  * @param {number} column

@@ -1,14 +1,14 @@
-// The console's commands, as `help --json` describes them: what they take, and how they are typed.
+// The console commands as `help --json` describes them: their parameters and command-line syntax.
 
 import {onlyLooks} from './server.js';
 
 /**
  * @typedef {object} Parameter
- * @property {string} name that of an option begins with two hyphens
+ * @property {string} name an option's name begins with two hyphens
  * @property {'text' | 'number' | 'time' | 'file' | 'secret' | 'flag'} type
  * @property {boolean} required
  * @property {boolean} repeated
- * @property {string[]} [words] one of which it must be
+ * @property {string[]} [words] the allowed values
  *
  * @typedef {object} Verb
  * @property {string} words
@@ -21,7 +21,7 @@ import {onlyLooks} from './server.js';
 /** @type {Promise<Verb[]> | null} */
 let asked = null;
 
-/** All that whoever is logged in may run; they stay the same while the page is open. */
+/** Returns the commands that the user may run. The list is fetched once per page load. */
 export async function verbs() {
   asked ??= fetch('/commands.json').then(async (answer) => /** @type {Verb[]} */ ((await answer.json()).commands));
   return (await asked).filter((verb) => verb.right === 'look' || !onlyLooks);
@@ -31,13 +31,13 @@ export async function verbs() {
 export const isOption = (parameter) => parameter.name.startsWith('--');
 
 /**
- * Whether it is an option that names the file of a secret; here the secret itself is typed.
+ * Returns whether the parameter is an option for a secret file. The form asks for the secret itself instead.
  * @param {Parameter} parameter
  */
 export const isSecretFile = (parameter) => isOption(parameter) && parameter.type === 'file';
 
 /**
- * Its name when it is sent.
+ * Returns the parameter's field name in the API.
  * @param {Parameter} parameter
  */
 export const fieldOf = (parameter) =>
@@ -46,11 +46,11 @@ export const fieldOf = (parameter) =>
 /** @param {Verb} verb */
 export const parametersOf = (verb) => [...verb.arguments, ...verb.options];
 
-/** Words of commands after which something is gone or stands still for a while. */
+/** Matches commands that delete something or interrupt service. */
 const ENDING = /(^| )(del|delete|remove|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
 
 /**
- * Whether it has to be asked again.
+ * Returns whether the command needs confirmation.
  * @param {Verb} verb
  * @param {Record<string, unknown>} fields
  */
@@ -58,7 +58,7 @@ export const isDangerous = (verb, fields) =>
   verb.right === 'change' && (ENDING.test(verb.words) || 'drop-data' in fields || (verb.words === 'backup rollback' && 'force' in fields));
 
 /**
- * The name of a file that is sent with its content, or the word that was typed.
+ * Returns the file name of an uploaded file, or the value itself.
  * @param {unknown} value
  */
 export const nameOf = (value) => /^data:;name=([^;]*)/.exec(String(value))?.[1] || String(value);
@@ -67,7 +67,7 @@ export const nameOf = (value) => /^data:;name=([^;]*)/.exec(String(value))?.[1] 
 const quoted = (word) => (/^[\w.,:;/@%+=-]+$/.test(word) ? word : `"${word.replaceAll('"', '\\"')}"`);
 
 /**
- * What would be typed on the console. Secrets stay out of it.
+ * Returns the equivalent console command, without secrets.
  * @param {Verb} verb
  * @param {Record<string, unknown>} fields
  */

@@ -1,11 +1,11 @@
-// What the first glance has to answer: can people log in and call, and if not, what is there to do?
+// Computes the dashboard's headline: whether users can log in and call and, if not, what to do.
 import {has, lasting, list, moment, number, say, span} from './say.js';
 
 /**
  * @typedef {import('./kinds.js').Seen} Seen
  * @typedef {import('./kinds.js').Peer} Peer
  *
- * @typedef {object} Wrong what happened, why, what to do
+ * @typedef {object} Wrong a problem with its cause and remedy
  * @property {import('./parts.js').Sign} sign
  * @property {string} what
  * @property {string} why
@@ -13,7 +13,7 @@ import {has, lasting, list, moment, number, say, span} from './say.js';
  * @property {string} [command]
  * @property {string} [more]
  * @property {{href: string, words: string}} [link]
- * @property {boolean} [english] whether the node has said it, in English
+ * @property {boolean} [english] whether the text comes from the node and is in English
  *
  * @typedef {object} Verdict
  * @property {import('./parts.js').Sign} sign
@@ -24,10 +24,10 @@ import {has, lasting, list, moment, number, say, span} from './say.js';
  */
 
 const START = 'bin/trestle run --config conf/trestle.conf';
-/** These alarms are told from the status itself, with more in them. */
+/** These alarms are derived from the status instead, in more detail. */
 const TOLD_HERE = ['xmppClusterQuorumLost', 'xmppClusterPeerMissing'];
 
-/** When something was first found to have happened: the estimates of later answers differ by moments. */
+/** The first estimate of each event's time, cached because later estimates vary slightly. */
 const moments = /** @type {Map<string, number>} */ (new Map());
 
 /**
@@ -63,7 +63,7 @@ export const own = ({status}) => status.peers.find((peer) => peer.id === status.
 export const needed = ({status}) => Math.floor(status.quorum.voters / 2) + 1;
 
 /**
- * When the leader came.
+ * Returns when the current leader was elected.
  * @param {Seen} seen
  */
 export const leadsSince = ({status}) =>
@@ -133,7 +133,7 @@ export function judge(seen) {
 }
 
 /**
- * What the node itself says of its membership.
+ * Returns the node's notice about its membership, if there is one.
  * @param {Seen} seen
  * @returns {Wrong[]}
  */
@@ -141,7 +141,7 @@ const notice = ({status}) =>
   (status.notice ? [{sign: 'stop', what: say('notice'), why: status.notice, todo: '', english: true}] : []);
 
 /**
- * Figures below the drawing.
+ * Returns the figures shown below the drawing.
  * @param {Seen} seen
  * @returns {[string, string][]}
  */
