@@ -231,7 +231,9 @@ final class AcmeTest {
         assertEquals(
                 "no certificate was issued by 127.0.0.1: Error creating new order :: policy forbids issuing for example.com",
                 concern.words());
-        assertTrue(concern.cure().startsWith("the certificate authority does not issue certificates for this name"), concern.cure());
+        assertTrue(
+                concern.cure().startsWith("the certificate authority does not issue certificates for this name"),
+                concern.cure());
         assertNull(issued());
         assertEquals(1, count("newOrder"));
 

@@ -149,8 +149,8 @@ final class CommandRouteTest {
         assertRefused(400, "one value", post("xmpp/user/del", "{\"jid\":[\"a@example.com\",\"b@example.com\"]}"));
         assertRefused(404, "there is no account", post("xmpp/user/del", "{\"jid\":\"nobody@example.com\"}"));
         assertRefused(404, "no such command", get("xmpp/fly"));
-        assertRefused(405, "takes POST", get("xmpp/enable"));
-        assertRefused(405, "takes GET", post("xmpp/status", "{}"));
+        assertRefused(405, "use POST", get("xmpp/enable"));
+        assertRefused(405, "use GET", post("xmpp/status", "{}"));
         assertRefused(400, "true or false", post("xmpp/reset", "{\"force\":\"maybe\"}"));
         assertRefused(400, "not valid JSON", post("xmpp/reset", "{\"force\":"));
         node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);

@@ -45,9 +45,8 @@ final class Shell extends SshProgram {
         Operator caller = parts.callers().find(name);
         try (Screen screen = Screen.open(environment, in(), out())) {
             if (caller != null && caller.role() == Operator.Role.API) {
-                screen.err(
-                        caller.name() + " is an API account and has no interactive shell; pass a command: ssh -p 2222 "
-                                + caller.name() + "@node xmpp status\n");
+                screen.err(caller.name() + " is an API account; pass a command: ssh -p 2222 " + caller.name()
+                        + "@node xmpp status\n");
                 return 1;
             }
             screen.out("Type \"?\" for help, Tab to complete a word, or \"exit\" to log out.\n");

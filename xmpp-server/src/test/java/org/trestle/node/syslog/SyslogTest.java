@@ -106,7 +106,10 @@ final class SyslogTest {
             say("secret");
             assertEquals("(gone)", next(server));
             String words = awaitAlarms(1).get(0).toString();
-            assertTrue(words.contains("which is not trusted here: \"syslog server add"), words);
+            assertTrue(
+                    words.contains(
+                            "which is not trusted here: to trust that certificate authority, pass its certificate to \"syslog server add"),
+                    words);
             send(Transport.TLS, server.port(), pem);
             say("known");
             assertEquals("<28>" + HEAD + " Liveness - known", next(server));

@@ -145,7 +145,10 @@ public final class JoinRoute implements JsonRoute {
 
     /** This has its own log statement, so that the log's rate limit for it does not hide the causes of other refusals. */
     private static HttpAnswer rateLimited(HttpRequest request, Case number) {
-        LOG.warn("join case={} peer={} refused: it has asked more often than the rate limit per address allows", number, peer(request));
+        LOG.warn(
+                "join case={} peer={} refused: it has asked more often than the rate limit per address allows",
+                number,
+                peer(request));
         return response(number, Refusal.TOO_OFTEN);
     }
 

@@ -65,7 +65,8 @@ final class MailTlsTest {
 
             Files.writeString(password, "another\n");
             String login = refusal(server, security, bundle);
-            assertTrue(login.startsWith("the server refuses the login: 535 wrong; check trestle.alarms.mail.user"), login);
+            assertTrue(
+                    login.startsWith("the server refuses the login: 535 wrong; check trestle.alarms.mail.user"), login);
         }
         try (MailServer server = server(security, new Authority.Wish("CN=mail", "mail.example.org"))) {
             String other = refusal(server, security, bundle);
@@ -92,7 +93,9 @@ final class MailTlsTest {
         }
         try (MailServer server = server(Security.NONE, right)) {
             String words = refusal(server, Security.STARTTLS, bundle);
-            assertTrue(words.startsWith("the server does not support STARTTLS; set trestle.alarms.mail.security = "), words);
+            assertTrue(
+                    words.startsWith("the server does not support STARTTLS; set trestle.alarms.mail.security = "),
+                    words);
         }
     }
 
