@@ -79,7 +79,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
             context().meters().strayFrom();
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
-                    "this stream is that of " + domain + ", it cannot send as " + from));
+                    "this stream belongs to " + domain + " and cannot send as " + from));
             return;
         }
 

@@ -58,7 +58,8 @@ public final class ComponentMoves {
             }
             if (late) {
                 LOG.warn(
-                        "component={} was asked to go to another node, and has not come to one: does it know them?",
+                        "component={} was redirected but has not connected to another node; check that it is "
+                                + "configured with their addresses",
                         last);
             }
             moving = null;
@@ -107,7 +108,7 @@ public final class ComponentMoves {
     /** Removes the connection from the directory so that no node routes to it, and then ends its stream. */
     private void leave(ComponentConnection connection) {
         String domain = connection.address().domain();
-        LOG.info("component={} is asked to go to another node", domain);
+        LOG.info("component={} is being redirected to another node", domain);
         CompletionStage<Void> known = cluster.directory()
                 .detach(domain, connection.id())
                 .thenCompose(done -> cluster.tables().everywhere());

@@ -186,7 +186,7 @@ public final class Components implements ComponentHost, AutoCloseable {
         Endpoint endpoint = endpoints.get(attachment.connection());
         if (endpoint != null && cause != Directory.Cause.CLOSED) {
             endpoint.close(StreamError.of(
-                    StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster had lost this node; connect again"));
+                    StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster declared this node lost; connect again"));
         }
     }
 

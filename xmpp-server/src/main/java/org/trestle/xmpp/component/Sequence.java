@@ -76,7 +76,7 @@ final class Sequence {
             refuse(
                     request,
                     Condition.RESOURCE_CONSTRAINT,
-                    MOST_REQUESTS + " of these wait already; wait for an answer");
+                    MOST_REQUESTS + " sequence requests are already pending; wait for a response");
             return;
         }
         requests++;

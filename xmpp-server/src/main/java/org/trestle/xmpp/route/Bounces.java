@@ -15,17 +15,18 @@ final class Bounces {
             Condition.RECIPIENT_UNAVAILABLE, "the node of the recipient cannot be reached at the moment; try again");
     static final StanzaError NODE_LOST = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
-            "the node of the recipient was lost, and nobody knows whether this had arrived there");
+            "the recipient's node failed; this stanza may or may not have been delivered");
     static final StanzaError COMPONENT_AWAY =
             StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
     static final StanzaError SLOW =
             StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
-    static final StanzaError LOST_ON_THE_WAY =
-            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this was on its way; try again");
+    static final StanzaError LOST_ON_THE_WAY = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
 
     static final StanzaError OVERTAKEN = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
-            "the recipient moved while this was on its way, and has later ones of yours already; send it again");
+            "the recipient moved while this stanza was in flight and has already received later "
+                    + "ones; send it again");
 
     private final Switchboard switchboard;
     private final RouteMeters meters;

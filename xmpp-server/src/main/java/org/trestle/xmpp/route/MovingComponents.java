@@ -158,8 +158,8 @@ final class MovingComponents implements Directory.Listener {
             Integer count = givenUp.remove(domain);
             if (count != null) {
                 LOG.warn(
-                        "component={} has had no connection for {} s: {} stanzas for it went back to their senders; with a"
-                                + " second connection, to another node, none would have",
+                        "component={} has had no connection for {} s: {} stanzas for it were returned to "
+                                + "their senders; a second connection to another node would prevent this",
                         domain,
                         SECONDS,
                         count);

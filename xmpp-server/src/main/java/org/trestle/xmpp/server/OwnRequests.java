@@ -48,7 +48,7 @@ final class OwnRequests {
     CompletionStage<Iq> ask(DomainJid component, Element content) {
         if (waiting.size() >= MOST) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException(MOST + " requests to components wait for their answers already"));
+                    new IllegalStateException(MOST + " requests to components are already pending"));
         }
         byte[] bytes = new byte[12];
         random.nextBytes(bytes);

@@ -224,7 +224,7 @@ final class ServerCore {
     /** Closes the streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
     private void gone(String domain) {
         StreamError error =
-                StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is served no longer");
+                StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
         for (Endpoint endpoint : endpoints.all()) {
             String of = endpoint.address().domain();
             if (endpoint instanceof ClientSession ? of.equals(domain) : of.endsWith("." + domain)) {

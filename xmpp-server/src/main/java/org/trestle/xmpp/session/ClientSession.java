@@ -131,7 +131,7 @@ public final class ClientSession extends Endpoint {
             context().meters().strayFrom();
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
-                    "this stream is that of " + jid + ", it cannot send as " + from));
+                    "this stream belongs to " + jid + " and cannot send as " + from));
         } else if (stanza instanceof Presence sent) {
             presence(sent);
         } else {
@@ -429,9 +429,8 @@ public final class ClientSession extends Endpoint {
             stream().drop();
         } else {
             stream()
-                    .abandon(StreamError.of(
-                            StreamError.Condition.CONFLICT,
-                            "this session goes on with another stream, of another node"));
+                    .abandon(
+                            StreamError.of(StreamError.Condition.CONFLICT, "this session was resumed on another node"));
         }
         closed();
     }
@@ -646,7 +645,7 @@ public final class ClientSession extends Endpoint {
         } else if (resumption.isOverdue()) {
             giveUp(StreamError.of(
                     StreamError.Condition.CONNECTION_TIMEOUT,
-                    "no stanza was acknowledged although that was asked for"));
+                    "the client did not answer an acknowledgement request in time"));
         }
     }
 

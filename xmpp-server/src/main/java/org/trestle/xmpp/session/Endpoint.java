@@ -496,7 +496,8 @@ public abstract class Endpoint implements Source, StreamListener {
             if (!closed) {
                 context.meters().overrun();
                 end(StreamError.of(
-                        StreamError.Condition.RESOURCE_CONSTRAINT, "more waits for this stream than it reads"));
+                        StreamError.Condition.RESOURCE_CONSTRAINT,
+                        "too much output is queued for this stream; the peer is not reading fast enough"));
             }
         });
     }

@@ -59,8 +59,8 @@ final class OwnPresence {
                         sent,
                         StanzaError.of(
                                 StanzaError.Condition.RESOURCE_CONSTRAINT,
-                                "this session has told " + directed.size()
-                                        + " addresses of its presence, no more fit"));
+                                "this session has reached its limit of directed presence (" + directed.size()
+                                        + " addresses)"));
                 return;
             }
             if (!admitsGrowth(footprint(to))) {

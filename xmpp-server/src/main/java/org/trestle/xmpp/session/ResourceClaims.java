@@ -59,7 +59,7 @@ final class ResourceClaims {
         try {
             jid = account.withResource(resource == null ? names.of(8) : resource);
         } catch (IllegalArgumentException illegal) {
-            result.complete(refused(StanzaError.of(Condition.BAD_REQUEST, "the resource is not a legal one")));
+            result.complete(refused(StanzaError.of(Condition.BAD_REQUEST, "the resource is not valid")));
             return result;
         }
         Binding former = cluster.directory().binding(account.toString(), jid.resource());

@@ -358,8 +358,8 @@ final class Resumption implements StreamManagement {
         if (!away) {
             session.disconnected();
             session.stream()
-                    .abandon(
-                            StreamError.of(StreamError.Condition.CONFLICT, "this session goes on with another stream"));
+                    .abandon(StreamError.of(
+                            StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
         }
         away = false;
         requested = false;

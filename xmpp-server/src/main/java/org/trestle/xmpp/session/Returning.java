@@ -195,7 +195,7 @@ final class Returning implements Directory.Listener {
             return why == null ? none() : new ResumeResult.NotNow();
         }
         LOG.info(
-                "session={} ends: the node that knew it has not handed it over: {}",
+                "session={} ended: its previous node did not hand over its state: {}",
                 session.address().bareJid(),
                 String.valueOf(why));
         session.closed();

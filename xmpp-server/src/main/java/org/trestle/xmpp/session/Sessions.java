@@ -363,7 +363,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
                     "the same resource was bound again"));
         } else {
             session.close(StreamError.of(
-                    StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster had lost this node; connect again"));
+                    StreamError.Condition.SYSTEM_SHUTDOWN, "the cluster declared this node lost; connect again"));
         }
     }
 

@@ -7,7 +7,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 
 /** Converts a failed commit into a stanza error for the sender. */
 public final class Unwritten {
-    private static final String FULL = "the server has no room for more; tell those who run it, or try again later";
+    private static final String FULL = "the server's storage is full; contact the administrator or try again later";
 
     private Unwritten() {}
 
