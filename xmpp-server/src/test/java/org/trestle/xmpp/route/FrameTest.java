@@ -145,7 +145,7 @@ final class FrameTest {
             try {
                 FrameCodec.decode(Unpooled.wrappedBuffer(bytes));
             } catch (IllegalArgumentException refused) {
-                // The one way.
+                // This is the only exception that decoding may throw.
             }
         }
     }

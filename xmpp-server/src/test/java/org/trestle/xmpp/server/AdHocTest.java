@@ -36,7 +36,7 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0050 with a command of two steps: a name, then a color. */
+/** Tests XEP-0050 with a two-step command that asks for a name and then a color. */
 final class AdHocTest {
     private static final String COMMANDS = "http://jabber.org/protocol/commands";
     private static final Jid ALICE = Jid.of("alice@trestle.test/a");
@@ -202,7 +202,7 @@ final class AdHocTest {
                         .value("painted"));
     }
 
-    /** What stands in a form that was cancelled is not meant. */
+    /** The values in a cancelled form are ignored. */
     @Test
     void aCancelledFormCancelsTheCommand() {
         for (String action : new String[] {"", " action='execute'", " action='next'", " action='complete'"}) {

@@ -33,7 +33,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0133 as dialogues: an administrator on one node, users on another. */
+/** Tests XEP-0133 with an administrator on one node and users on another. */
 final class AdminTest {
     private static final String SERVER = TestCluster.DOMAIN;
     private static final String ADMIN = "http://jabber.org/protocol/admin";
@@ -162,7 +162,7 @@ final class AdminTest {
         assertEquals("command-node", identity.attribute("type"));
     }
 
-    /** Who is told so may try it at any node. */
+    /** A change completes only when every node has it, because the caller may then use the account on any node. */
     @Test
     void anAccountIsChangedWhenEveryNodeKnowsIt() throws Exception {
         for (Supplier<CompletionStage<?>> change : List.<Supplier<CompletionStage<?>>>of(
@@ -175,7 +175,7 @@ final class AdminTest {
             CompletableFuture<?> done = change.get().toCompletableFuture();
             while (cluster.log().size() == entries) {
                 assertFalse(done.isDone());
-                Thread.onSpinWait(); // a password's keys are derived elsewhere
+                Thread.onSpinWait(); // Password keys are derived on another thread.
             }
             cluster.settle();
             assertFalse(done.isDone());

@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
-/** Who has logged in without an account (XEP-0175) talks like everybody, and leaves nothing behind. */
+/** Anonymous users (XEP-0175) can exchange stanzas like any other user, and leave no stored data behind. */
 final class AnonymousTest {
     private static final List<String> KEPT = List.of("of-account.rosters", "of-account.blocking", "of-account.offline");
 
@@ -130,7 +130,7 @@ final class AnonymousTest {
         assertEquals(before, again.expectMessage("meanwhile").to());
     }
 
-    /** Administrators give such names, too. */
+    /** An administrator can create an account whose name looks like an anonymous one. */
     @Test
     void anAccountWhoseNameLooksLikeThatIsAnAccount() throws Exception {
         String account = guest.jid.bare().toString();

@@ -9,7 +9,7 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
-/** A peer that asks and waits for the answer. */
+/** Sends IQ requests for a peer and waits for the responses. */
 final class Asking {
     private final Peer peer;
     private final String prefix;
@@ -20,7 +20,7 @@ final class Asking {
         this.prefix = peer.jid + "-asks-";
     }
 
-    /** The one child of the result, or null when it has none. */
+    /** Returns the only child of the result, or null if it has none. */
     @Nullable
     Element result(Iq.Type type, String to, String xml) throws Exception {
         return ask(type, to, xml, Iq.Type.RESULT).content().elements().stream()
@@ -40,7 +40,7 @@ final class Asking {
         return result;
     }
 
-    /** The element {@code error} of a refusal with this condition. */
+    /** Expects an error response with this condition and returns its {@code error} element. */
     Element refused(Iq.Type type, String to, String xml, StanzaError.Condition condition) throws Exception {
         Iq answer = ask(type, to, xml, Iq.Type.ERROR);
         Element error = answer.child("error", "jabber:client");

@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Who does not read slows those who write to it, and is closed in the end; who is silent is asked whether it lives. */
+/** A recipient that does not read pauses its senders and is eventually disconnected. An idle peer is pinged. */
 final class BackPressureTest {
     private static final int EXCESS = 5;
     private static final int STANZA = "<body>0</body>".length() + 256;
@@ -70,7 +70,7 @@ final class BackPressureTest {
         assertTrue(alice.readingUnchanged() && bridge.readingUnchanged());
     }
 
-    /** The call bridge of everybody: one who does not read must not silence it for the others. */
+    /** A call bridge serves many users, so one that does not read must not block it for the others. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aSenderGoesOnAfterAShortWhileAlthoughOneReceiverDoesNotRead(int node) throws Exception {
@@ -100,7 +100,7 @@ final class BackPressureTest {
         assertEquals(1, cluster.node(0).counted("xmpp.source.hold-expired"));
     }
 
-    /** What was used of the time that a source is stopped comes back at a tenth of the pace. */
+    /** The pause allowance is replenished at a tenth of the rate at which it is spent. */
     @Test
     void manySlowReceiversTogetherStopASenderNoLongerThanOne() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
@@ -113,7 +113,7 @@ final class BackPressureTest {
         assertTrue(alice.reading());
         alice.chat(carol.jid, "2");
         carol.expectMessage("2");
-        // Carol's loop has asked Alice's to stop, and that has decided.
+        // Wait until Carol's event loop has requested the pause and Alice's has handled the request.
         carol.on(() -> true);
         alice.on(() -> true);
         assertTrue(alice.readingUnchanged());
@@ -128,7 +128,10 @@ final class BackPressureTest {
         assertTrue(alice.reading());
     }
 
-    /** Nobody would answer for it, so the peer must not believe that it has all. */
+    /**
+     * These stanzas cannot be bounced, so the stream must end; the peer would otherwise assume that it has received
+     * everything.
+     */
     @Test
     void whoCannotBeToldOfPresenceOrAnAnswerIsClosed() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0191: who blocks whom, over two nodes. */
+/** Tests blocking (XEP-0191) across two nodes. */
 final class BlockingTest {
     private static final String BLOCKING = "urn:xmpp:blocking";
     private static final Jid BOB = Jid.of("bob@trestle.test");
@@ -142,7 +142,7 @@ final class BlockingTest {
             bob.send(Presence.of(type, null, alice.jid));
         }
         bob.expectNothing();
-        // What bob's node sends to alice's arrives in order: this is behind all that must not come.
+        // Stanzas between two nodes arrive in order, so any blocked stanza would have arrived before this one.
         Peer carol = cluster.node(1).client("carol", "c");
         carol.chat(alice.jid, "me first");
         alice.expectMessage("me first");
@@ -203,7 +203,7 @@ final class BlockingTest {
         bob.expectNothing();
     }
 
-    /** Reads until this presence comes. */
+    /** Reads until this presence arrives. */
     private static void until(Peer peer, Presence.Type type, Jid from) throws Exception {
         Stanza stanza = peer.expect();
         while (!(stanza instanceof Presence presence) || presence.type() != type || !from.equals(presence.from())) {
@@ -224,7 +224,7 @@ final class BlockingTest {
         until(alice, Presence.Type.AVAILABLE, alice.jid);
         set(alice, list("block", "bob@trestle.test"));
         until(bob, Presence.Type.UNAVAILABLE, alice.jid);
-        // What is broadcast is left out without a word.
+        // Broadcast presence is dropped silently.
         alice.available(3);
         bob.send(Presence.of(Presence.Type.SUBSCRIBE, null, account));
         bob.send(Presence.of(Presence.Type.PROBE, null, account));

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.net.Admission;
 
-/** Whole servers with clients that have no WebSocket (XEP-0124, XEP-0206). */
+/** Tests complete servers with BOSH clients (XEP-0124, XEP-0206). */
 final class BoshTest extends WebServers {
     private static final String EMPTY = "<body xmlns='http://jabber.org/protocol/httpbind'/>";
     private static final String NOT_FOUND =
@@ -43,7 +43,7 @@ final class BoshTest extends WebServers {
                     BoshWire.get(waits));
             CompletableFuture<String> first = alice.next("", message("bob@trestle.test/b", "two"));
             bob.until("from='alice@trestle.test/a'[^>]*><body>two</body>");
-            // One request waits at most: the older one is answered when another comes.
+            // At most one request is held, so the older one is answered when another arrives.
             CompletableFuture<String> second = alice.next("", "");
             assertEquals(EMPTY, BoshWire.get(first));
             String goodbye = BoshWire.get(alice.next("type='terminate'", message("bob@trestle.test/b", "three")));
@@ -54,7 +54,7 @@ final class BoshTest extends WebServers {
         }
     }
 
-    /** Section 14: networks lose answers and change the order of requests. */
+    /** XEP-0124 14: the network may lose responses and reorder requests. */
     @Test
     void nothingIsLostOrDoneTwice() throws Exception {
         try (Wire bob = Wire.client(clients(0), "bob", "b")) {
@@ -99,7 +99,7 @@ final class BoshTest extends WebServers {
         }
     }
 
-    /** Section 15: who has seen a request cannot make the next one. */
+    /** XEP-0124 15: an observer of one request cannot forge the next one. */
     @Test
     void keysAreASequence() throws Exception {
         String[] keys = new String[6];
@@ -123,7 +123,9 @@ final class BoshTest extends WebServers {
         BoshWire alice = new BoshWire(port(0));
         assertTrue(alice.open("wait='0' hold='1'").contains("hold='0' requests='1'"));
         String answer = alice.say("");
-        for (int i = 0; i < 20 && answer.equals(EMPTY); i++) { // a machine can be too busy to be eager at once
+        for (int i = 0;
+                i < 20 && answer.equals(EMPTY);
+                i++) { // A busy host may not poll fast enough on the first attempt.
             answer = alice.say("");
         }
         assertTrue(answer.contains("condition='policy-violation'"), answer);
@@ -205,7 +207,7 @@ final class BoshTest extends WebServers {
         }
     }
 
-    /** Nothing is unpacked here, however little there is of it. */
+    /** The server never decompresses a request body, however small it is. */
     @Test
     void packedBombsAreNoRequests() throws Exception {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A client of BOSH with a person at it who numbers the requests. */
+/** A minimal BOSH client that gives the test control over the request IDs. */
 final class BoshWire {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -24,7 +24,7 @@ final class BoshWire {
         address = URI.create("http://127.0.0.1:" + port + "/http-bind");
     }
 
-    /** Sends this text as it is. */
+    /** Posts this text unchanged. */
     CompletableFuture<HttpResponse<String>> post(String text) {
         return HTTP.sendAsync(
                 HttpRequest.newBuilder(address)
@@ -40,7 +40,7 @@ final class BoshWire {
                 .thenApply(HttpResponse::body);
     }
 
-    /** The next request, which may wait for its answer. */
+    /** Sends the next request, which the server may hold. */
     CompletableFuture<String> next(String attributes, String content) {
         return request(++rid, attributes, content);
     }
@@ -53,7 +53,7 @@ final class BoshWire {
         return get(next("", content));
     }
 
-    /** Opens a session; gives what was answered. */
+    /** Opens a session and returns the response. */
     String open(String attributes) throws Exception {
         String answer = get(post("<body xmlns='http://jabber.org/protocol/httpbind' to='trestle.test' ver='1.6' rid='"
                         + rid + "' " + XMPP + "xmpp:version='1.0' " + attributes + "/>")
@@ -78,7 +78,7 @@ final class BoshWire {
         return wire;
     }
 
-    /** Asks for more until the words have come; they may be in {@code answer} already. */
+    /** Polls until the text has arrived. It may already be in {@code answer}. */
     String until(String answer, String words) throws Exception {
         StringBuilder all = new StringBuilder(answer);
         while (all.indexOf(words) < 0) {

@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0280: who gets a copy of what, over two nodes. */
+/** Tests which resources get carbon copies (XEP-0280), across two nodes. */
 final class CarbonsTest {
     private static final String CARBONS = "urn:xmpp:carbons:2";
     private static final Jid BOB = Jid.of("bob@trestle.test");
@@ -54,7 +54,7 @@ final class CarbonsTest {
         return Element.of("body", Namespaces.CLIENT).text(text).build();
     }
 
-    /** The message that the next stanza, a copy, is of. */
+    /** Expects a carbon copy and returns the message that it wraps. */
     private static Element copied(Peer peer, String name, Message.Type type) throws Exception {
         Message copy = assertInstanceOf(Message.class, peer.expect());
         assertEquals(peer.jid, copy.to());
@@ -225,7 +225,7 @@ final class CarbonsTest {
         alice.chat(bob.jid, "hello");
         bob.expectMessage("hello");
         copied(phone, "sent", Message.Type.CHAT);
-        // A client that answers a copy with an error answers its own account, which takes no errors.
+        // An error in reply to a copy is addressed to the client's own account, which drops it.
         phone.send(Message.of(Message.Type.ERROR, null, ALICE, hint("error", Namespaces.CLIENT)));
         nobodyElseGetsAnyBut();
     }
@@ -238,7 +238,7 @@ final class CarbonsTest {
 
     @Test
     void nobodyCanForgeACopyOrAskForAnother() throws Exception {
-        // The from that a client writes is replaced, so no message of a client comes from a bare Jid.
+        // The server replaces the client's from address, so a client's message never comes from a bare JID.
         phone.send(new Message(
                 Message.Type.CHAT,
                 alice.jid,

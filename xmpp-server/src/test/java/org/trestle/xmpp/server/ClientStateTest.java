@@ -17,7 +17,7 @@ import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0352: what an inactive client gets, and when. */
+/** Tests which stanzas an inactive client receives, and when (XEP-0352). */
 final class ClientStateTest {
     private static final String CHAT_STATES = "http://jabber.org/protocol/chatstates";
 
@@ -119,12 +119,12 @@ final class ClientStateTest {
 
     @Test
     void whatHasWaitedIsSentBeforeTheClientIsAnswered() throws Exception {
-        // Its own session: what it hears of another resource comes over its own loop.
+        // Presence from another resource of the account is delivered on this session's own event loop.
         bob.nonza("inactive");
         Peer other = cluster.node(1).client("bob", "other");
         other.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         other.expectPresence(Presence.Type.AVAILABLE, other.jid);
-        // bob's answer to the probe shows that his session has the presence that comes before it.
+        // Bob's answer to the probe shows that his session has received the preceding presence.
         other.expectPresence(Presence.Type.AVAILABLE, bob.jid);
         bob.nonza("active");
         bob.expectPresence(Presence.Type.AVAILABLE, other.jid);
@@ -166,7 +166,7 @@ final class ClientStateTest {
         bridge.send(Presence.of(Presence.Type.ERROR, occupant("room"), bob.jid));
         expectStatus("ann", "1");
         bob.expectPresence(Presence.Type.ERROR, occupant("room"));
-        // A subscription goes by the rosters, not the way of other presence.
+        // A subscription request is routed through the rosters, unlike other presence.
         bridge.send(Presence.of(Presence.Type.SUBSCRIBE, bridge.jid, bob.jid.bare()));
         bob.expectPresence(Presence.Type.SUBSCRIBE, bridge.jid);
     }
@@ -202,7 +202,7 @@ final class ClientStateTest {
         Peer fresh = new Peer(cluster.loop(), BareJid.of("bob@trestle.test"));
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), fresh, id, 2));
         says("ann", Presence.Type.AVAILABLE, "3");
-        // The second presence has waited, or it came after the resumption: either way before the third.
+        // The second presence was either queued or arrived after the resumption. In both cases it precedes the third.
         for (String status : new String[] {"2", "3"}) {
             Stanza stanza = fresh.expect();
             assertEquals(status, stanza.child("status", Namespaces.CLIENT).text());

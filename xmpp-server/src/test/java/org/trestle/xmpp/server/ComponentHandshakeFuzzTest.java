@@ -19,9 +19,9 @@ import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.ComponentSettings;
 
 /**
- * Any bytes of a component behind its header, over a socket and against what judges handshakes in a server: the corpus, or,
- * with {@code JAZZER_FUZZ=1}, ever new ones. The first byte chooses the domain. The secret is never among them, because what
- * is sent is a hash over a stream id that nobody can foresee.
+ * Sends arbitrary bytes after a component's stream header to a real server over a socket. The inputs are the corpus or,
+ * with {@code JAZZER_FUZZ=1}, generated ones. The first byte selects the domain. No input can authenticate, because the
+ * handshake is a hash over an unpredictable stream ID.
  */
 final class ComponentHandshakeFuzzTest {
     private static final List<String> DOMAINS =
@@ -80,7 +80,7 @@ final class ComponentHandshakeFuzzTest {
             wire.say("<stream:stream to='" + domain + "' xmlns='jabber:component:accept'"
                             + " xmlns:stream='http://etherx.jabber.org/streams'>")
                     .until("<stream:stream[^>]*>");
-            // Behind it what ends any quotes and any CDATA section, so that there is always an end.
+            // The suffix closes any open quotes and CDATA section, so the stream always ends.
             String answer = wire.say(rest + "]]>'\"></stream:stream>")
                     .until("^(.*)</stream:stream>")
                     .group(1);

@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** What is for a call bridge whose connection or node is lost: once, and in order. */
+/** Stanzas for a call bridge whose connection or node is lost are delivered once and in order. */
 final class ComponentLossTest {
     private static final Jid BRIDGE = Jid.of("cb1.trestle.test");
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -25,7 +25,7 @@ final class ComponentLossTest {
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(3).withHeirs();
-        cluster.timers.advance(SECOND); // by then each knows that all say what they have given to components
+        cluster.timers.advance(SECOND); // After one tick, every node knows that all nodes send delivery receipts.
         alice = cluster.node(2).client("alice", "a");
     }
 
@@ -61,10 +61,10 @@ final class ComponentLossTest {
         expect(active, 1, 20);
         cluster.settleAll();
         active.sticks();
-        write(alice, 21, 30); // have arrived at the node
+        write(alice, 21, 30); // These reach the node.
         cluster.settleAll();
         cluster.cutOff(cluster.node(0));
-        write(alice, 31, 40); // are under way to it
+        write(alice, 31, 40); // These remain in flight.
         alice.send(Iq.of(
                 Iq.Type.GET,
                 null,
@@ -83,7 +83,7 @@ final class ComponentLossTest {
         alice.expectNothing();
     }
 
-    /** The bridge has noticed it first, and is back before the others have declared the node lost. */
+    /** The bridge notices the failure first, and reconnects before the node is declared lost. */
     @Test
     void whatIsNewWaitsBehindWhatMayHaveToBeSentAgain() throws Exception {
         cluster.node(0).component("cb1").sticks();
@@ -174,7 +174,7 @@ final class ComponentLossTest {
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BRIDGE.toString());
     }
 
-    /** Who says goodbye is not waited for. */
+    /** The server does not wait for a component that has closed its stream gracefully. */
     @Test
     void aCallBridgeThatEndsItsStreamIsGoneAtOnce() throws Exception {
         cluster.node(0).component("cb1").closes();

@@ -119,8 +119,8 @@ final class ComponentsTest {
         second.breaks();
         alice.chat(second.jid, "to the last");
         first.expectMessage("to the last");
-        cluster.settle(); // each node begins to wait when it hears of the loss
-        cluster.timers.advance(Duration.ofSeconds(11)); // by then nobody waits for the other two
+        cluster.settle(); // Each node starts its timeout when it learns of the loss.
+        cluster.timers.advance(Duration.ofSeconds(11)); // After this, no node waits for the other two connections.
         first.closes();
         cluster.settle();
         alice.chat(second.jid, "to nobody");

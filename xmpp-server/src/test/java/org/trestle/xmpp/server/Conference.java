@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.xml.Element;
 
-/** A cluster with Jitsi Meet at {@code meet.test}: the focus on the first node, people on any. */
+/** A cluster with Jitsi Meet at {@code meet.test}. The focus is on the first node, and participants can be on any. */
 final class Conference implements AutoCloseable {
     static final String DOMAIN = "meet.test";
     static final String MUC = "http://jabber.org/protocol/muc";
@@ -43,7 +43,7 @@ final class Conference implements AutoCloseable {
         focus = helper(0, "focus");
     }
 
-    /** As {@code xmpp jitsi enable} does. */
+    /** Configures the cluster as {@code xmpp jitsi enable} does. */
     static void setUp(TestCluster cluster) throws Exception {
         Change.Builder change = Change.of();
         for (String domain : List.of(DOMAIN, "auth." + DOMAIN)) {
@@ -55,12 +55,12 @@ final class Conference implements AutoCloseable {
         first.tables.everywhere().toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** The focus, or a bridge. */
+    /** Logs in a Jitsi service account, such as the focus or a videobridge. */
     Peer helper(int node, String name) throws Exception {
         return Peer.bind(cluster.node(node), cluster.loop(), BareJid.of(name + "@auth." + DOMAIN), name);
     }
 
-    /** Somebody whose browser has opened the page of this meeting. */
+    /** Logs in an anonymous user whose browser has opened this meeting's page. */
     Peer person(int node, String room) throws Exception {
         BareJid anonymous = BareJid.of(UUID.randomUUID() + "@" + DOMAIN);
         return Peer.bind(cluster.node(node), cluster.loop(), anonymous, null, new WebQuery(room, "", "", ""));
@@ -70,12 +70,12 @@ final class Conference implements AutoCloseable {
         return BareJid.of(name + "@conference." + DOMAIN);
     }
 
-    /** The name that clients take: what their user names begin with. */
+    /** Returns the nickname that Jitsi clients choose, which is the start of the user name. */
     static String nick(Peer who) {
         return String.valueOf(who.jid.local()).substring(0, 8);
     }
 
-    /** Asks to be let in, and reads nothing. */
+    /** Sends the join presence without reading the response. */
     static Peer enter(Peer who, Jid room, String nick, Element... more) {
         Element[] content = new Element[more.length + 1];
         content[0] = Element.of("x", MUC).build();
@@ -83,7 +83,7 @@ final class Conference implements AutoCloseable {
         return who.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(room + "/" + nick), content));
     }
 
-    /** The focus makes the meeting, and these come in; nobody has anything left to read. */
+    /** Lets the focus create the meeting and these users join it, and then empties their inboxes. */
     void meet(String name, Peer... people) throws Exception {
         BareJid room = room(name);
         enter(focus, room, "focus");
@@ -99,7 +99,7 @@ final class Conference implements AutoCloseable {
         }
     }
 
-    /** Reads until the presence of this one comes; what came before it. */
+    /** Reads until presence from this address arrives, and returns the stanzas before it. */
     static List<Stanza> until(Peer who, String from) throws Exception {
         List<Stanza> before = new ArrayList<>();
         for (Stanza next = who.expect(); ; next = who.expect()) {
@@ -111,7 +111,7 @@ final class Conference implements AutoCloseable {
         }
     }
 
-    /** Reads until the presence of this one comes, and gives that one. */
+    /** Reads until presence from this address arrives, and returns it. */
     static Presence present(Peer who, String from) throws Exception {
         for (Stanza next = who.expect(); ; next = who.expect()) {
             if (next instanceof Presence presence && Jid.of(from).equals(next.from())) {
@@ -120,12 +120,12 @@ final class Conference implements AutoCloseable {
         }
     }
 
-    /** To a service, from somebody in a meeting. */
+    /** Sends a message from a participant to a Jitsi service. */
     static Peer tell(Peer who, String service, Element element) {
         return who.send(Message.of(Message.Type.NORMAL, null, Jid.of(service + "." + DOMAIN), element));
     }
 
-    /** Reads until this service says something; what it says. */
+    /** Reads until a message from this service arrives, and returns its JSON content. */
     static Map<String, @Nullable Object> json(Peer who, String service) throws Exception {
         for (Stanza next = who.expect(); ; next = who.expect()) {
             if (next instanceof Message && Jid.of(service + "." + DOMAIN).equals(next.from())) {
@@ -142,7 +142,10 @@ final class Conference implements AutoCloseable {
         return object;
     }
 
-    /** The focus makes him a moderator; he has nothing left to read, the others have his presence. */
+    /**
+     * Lets the focus make a participant a moderator. That participant's inbox is emptied; the others still have the
+     * presence update to read.
+     */
     void moderates(Peer who, BareJid room) throws Exception {
         Element item = Element.of("item", MUC + "#admin")
                 .attribute("affiliation", "owner")

@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** What is sent towards a node that is cut off is delivered elsewhere, stored or returned once the node is lost. */
+/** Stanzas sent to an isolated node are rerouted, stored or bounced once the node is declared lost. */
 final class CutOffTest {
     private static final Jid BOB = Jid.of("bob@trestle.test");
 
@@ -47,7 +47,7 @@ final class CutOffTest {
                 Iq.Type.GET, null, to, id, Element.of("ping", "urn:xmpp:ping").build());
     }
 
-    /** The bodies of the next messages; between them the store may ask whether they have come. */
+    /** Returns the bodies of the next messages, skipping the pings with which the offline store confirms delivery. */
     private static List<String> bodies(Peer peer, int count) throws Exception {
         List<String> bodies = new ArrayList<>();
         while (bodies.size() < count) {
@@ -158,7 +158,7 @@ final class CutOffTest {
         alice.expectError(Condition.RECIPIENT_UNAVAILABLE, active.jid.toString());
         alice.expectError(Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
         alice.expectNothing();
-        standby.expectNothing(); // it may have been done already
+        standby.expectNothing(); // The request may already have been executed.
     }
 
     @Test

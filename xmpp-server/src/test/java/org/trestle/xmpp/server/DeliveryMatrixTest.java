@@ -15,7 +15,10 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
-/** Each kind of stanza from each kind of sender to each kind of receiver, here and on another node, by each kind of Jid. */
+/**
+ * Sends each kind of stanza from each kind of sender to each kind of recipient, on the same and on another node, by
+ * each form of JID.
+ */
 final class DeliveryMatrixTest {
     enum Kind {
         CLIENT,

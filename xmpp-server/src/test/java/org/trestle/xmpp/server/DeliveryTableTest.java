@@ -18,9 +18,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Table 1 of RFC 6121 (8.5.4), row by row, with the receiver's resources on three nodes. A cell says what becomes of a
- * stanza: E is an error, S silence, O that it waits for a resource; else the resources that get it.
- * Resources are called by their priorities: {@code minus} one, {@code zero} and {@code five}.
+ * Tests table 1 of RFC 6121 (8.5.4) row by row, with the recipient's resources on three nodes. A cell gives the
+ * outcome: E for an error, S for silently dropped, O for stored offline, or else the resources that receive the stanza.
+ * Resources are named after their priorities: {@code minus} one, {@code zero} and {@code five}.
  */
 final class DeliveryTableTest {
     private static final String BOB = "bob@trestle.test";

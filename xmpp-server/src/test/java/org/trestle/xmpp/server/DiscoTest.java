@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0030, XEP-0115, XEP-0128 and XEP-0157 as dialogues. */
+/** Tests service discovery: XEP-0030, XEP-0115, XEP-0128 and XEP-0157. */
 final class DiscoTest {
     private static final String SERVER = TestCluster.DOMAIN;
     private static final String ALICE = "alice@" + SERVER;

@@ -104,7 +104,7 @@ final class EvacuationTest {
         alice.available(0);
         bob.chat(alice.jid, "one");
         alice.expectMessage("one");
-        alice.acknowledge(2); // its own presence came first
+        alice.acknowledge(2); // The client's own presence was the first stanza.
         leave();
         bob.chat(alice.jid, "two");
         pass(Duration.ofSeconds(8));

@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0215. */
+/** Tests external service discovery (XEP-0215). */
 final class ExtDiscoTest {
     private static final String NAMESPACE = "urn:xmpp:extdisco:2";
     private static final Service STUN = new Service("stun", "udp", "192.0.2.1", 3478);
@@ -62,7 +62,7 @@ final class ExtDiscoTest {
         return list.children();
     }
 
-    /** Waits for the next push after time has passed. */
+    /** Advances the clock and waits for the next push. */
     private List<Element> pushed(Peer peer) throws Exception {
         cluster.timers.advance(Duration.ofSeconds(1));
         Iq push = (Iq) peer.expect();

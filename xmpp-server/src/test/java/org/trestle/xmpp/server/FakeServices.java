@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.feature.ExternalServices;
 
-/** Services that the test names. */
+/** External services that the test configures. */
 final class FakeServices implements ExternalServices {
-    /** A service that has one user for everybody. */
+    /** A service with the same credentials for all users. */
     static final Service WITH_ITS_OWN = new Service("turn", "tcp", "turn.example.net", 443);
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();

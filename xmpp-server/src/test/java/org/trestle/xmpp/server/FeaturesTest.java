@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureInfo;
 
-/** The list of what this server implements is the code's own. */
+/** Checks that the manual's list of supported specifications matches the code. */
 final class FeaturesTest {
     private static final Path DOCUMENT = Path.of("../docs/xeps.md");
 

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Time is moved by the test, and the log applies everything before a commit returns: nothing here depends on speed. */
+/**
+ * The test controls the clock, and the log applies each entry before its commit returns, so nothing here depends on
+ * timing.
+ */
 final class GuestExpiryTest {
     private static final String GUEST = "guest@" + TestCluster.DOMAIN;
     private static final Duration HOUR = Duration.ofHours(1);

@@ -17,21 +17,24 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
-/** What people in a room hear when their sessions go on with another node. */
+/** Tests which room messages occupants receive when their sessions fail over to another node. */
 final class HeirsInRoomsTest extends ThreeHeirs {
 
     private void enter(Peer peer) throws Exception {
         RoomPeople.enter(peer, peer.jid.local());
         cluster.settle();
         while (!(peer.expect() instanceof Message)) {
-            // who is there; the subject comes last
+            // The occupants' presence comes first, and the subject last.
         }
-        if (peer == bob) { // it is his
+        if (peer == bob) { // Bob owns the room.
             RoomPeople.configure(bob);
         }
     }
 
-    /** Her node is cut off, and still brings her what others there say: that she has more than is known does not count for the room. */
+    /**
+     * Alice's isolated node still delivers local stanzas to her. Her count then exceeds the replica's, but the surplus
+     * must not be taken to cover room messages.
+     */
     @Test
     void whatIsSaidInARoomMeanwhileIsReadOnceSheIsBack() throws Exception {
         Peer carol = cluster.node(0).client("carol", "c");
@@ -86,7 +89,10 @@ final class HeirsInRoomsTest extends ThreeHeirs {
         bob.expectMessage("2");
     }
 
-    /** What she said is on its way into the log when her node is lost, and comes there after what she says again elsewhere. */
+    /**
+     * Alice's message is being committed when her node is lost, and reaches the log after the copy that she resends
+     * through another node.
+     */
     @Test
     void whatTheLogHasTwiceIsHeardOnce() throws Exception {
         enter(bob);
@@ -112,7 +118,10 @@ final class HeirsInRoomsTest extends ThreeHeirs {
                 RoomScene.words(RoomScene.upTo(bob, each -> each.content().xml().contains("<subject"))));
     }
 
-    /** Her node was cut off, and said to her what her heir never heard of; then it reads in the log what others have said. */
+    /**
+     * Alice's isolated node sends her stanzas that the standby never receives. The standby then reads other occupants'
+     * messages from the log.
+     */
     @Test
     void whatALonelyNodeSaidIsNotTakenForWhatTheLogSays() throws Exception {
         enter(bob);
@@ -133,7 +142,9 @@ final class HeirsInRoomsTest extends ThreeHeirs {
         resumed(alice, 2, id, 1, 0).expectMessage("2");
     }
 
-    /** In a crowd messages wait for others on their way to the readers: the session must not overtake them. */
+    /**
+     * In a large room, messages are batched on their way to the occupants. A migrating session must not overtake them.
+     */
     @Test
     void whatACrowdHasNotBeenToldYetMovesWithTheSession() throws Exception {
         EventLoop loop = cluster.loop();
@@ -157,7 +168,7 @@ final class HeirsInRoomsTest extends ThreeHeirs {
     void whatIsOnItsWayIntoTheLogIsNotSentAgainToTheSameNode() throws Exception {
         enter(bob);
         enter(alice);
-        cluster.log().lag(cluster.node(2).id, true); // a new role waits for this log
+        cluster.log().lag(cluster.node(2).id, true); // A role change waits for this node to apply it.
         bob.message(Message.Type.GROUPCHAT, ROOM, "1");
         cluster.settle();
         String bobs = enabled(bob);

@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
-/** Sessions whose node dies, and which go on with another one. */
+/** Sessions survive the failure of their node and continue on another one. */
 final class HeirsTest extends ThreeHeirs {
     @Test
     void aSessionGoesOnWithAnyNode() throws Exception {
@@ -40,7 +40,7 @@ final class HeirsTest extends ThreeHeirs {
         loses(0);
         bob.chat(alice.jid, "3");
         bob.chat(alice.jid, "4");
-        bob.expectNothing(); // not told that she has gone, and no error
+        bob.expectNothing(); // Bob receives neither unavailable presence nor an error.
         Peer again = resumed(alice, 2, id, 1, 1);
         again.expectMessage("2");
         again.expectMessage("3");
@@ -73,7 +73,7 @@ final class HeirsTest extends ThreeHeirs {
         third.expectMessage("3");
     }
 
-    /** Its client has written it, and the node died before it said so. */
+    /** The client has sent the stanza, but its node fails before acknowledging it. */
     @Test
     void whatIsSentAgainIsTakenOnce() throws Exception {
         String id = enabled(alice);
@@ -81,7 +81,7 @@ final class HeirsTest extends ThreeHeirs {
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
         cluster.settle();
-        // What this node says of its sessions does not arrive any more, what it brings to others does.
+        // This node's replication frames are lost from now on, but its routed stanzas still arrive.
         cluster.node(0).swallows = frame -> frame.getByte(frame.readerIndex()) == 0x20;
         alice.chat(bob.jid, "2");
         bob.expectMessage("2");
@@ -93,7 +93,9 @@ final class HeirsTest extends ThreeHeirs {
         assertEquals(1, cluster.node(1).counted("xmpp.route.dropped", "why", "twice"));
     }
 
-    /** Bob's node has not heard that it had arrived, and sends it after her; her heir knows it. */
+    /**
+     * Bob's node has no acknowledgement for the stanza and resends it. Alice's replica identifies it as a duplicate.
+     */
     @Test
     void whatComesBackIsDeliveredOnce() throws Exception {
         String id = enabled(alice);
@@ -111,7 +113,7 @@ final class HeirsTest extends ThreeHeirs {
         again.expectNothing();
     }
 
-    /** Its own node was taken for lost meanwhile, and sends it again when it serves anew; its client does, too. */
+    /** The sender's node was declared lost and resends the stanza when it serves again. The client resends it too. */
     @Test
     void whatASenderIsGivenBackIsDeliveredOnce() throws Exception {
         enabled(alice);
@@ -127,7 +129,7 @@ final class HeirsTest extends ThreeHeirs {
         bob.expectNothing();
     }
 
-    /** It reads what waited in its sockets before it notices that it has no session any more. */
+    /** A paused node reads the data in its sockets before it notices that its lease has expired. */
     @Test
     void aNodeThatStoodStillTakesNothing() throws Exception {
         String id = enabled(alice);
@@ -146,7 +148,7 @@ final class HeirsTest extends ThreeHeirs {
         bob.expectNothing();
     }
 
-    /** What was sent to her there is not lost with it, and comes before what is sent to her here. */
+    /** Stanzas sent to Alice's old node are not lost with it, and arrive before those sent to her new node. */
     @Test
     void aNodeWithoutItsClusterHandsNothingOver() throws Exception {
         String id = enabled(alice);
@@ -175,7 +177,7 @@ final class HeirsTest extends ThreeHeirs {
         again.get().expectMessage("1");
     }
 
-    /** What its node had said of it last is read when the log has said that the node is lost. */
+    /** The standby receives the last replication records only after the log has declared the node lost. */
     @Test
     void aSessionGoesOnOfWhichItsHeirHearsLate() throws Exception {
         cluster.node(1).jammed(true);
@@ -195,7 +197,7 @@ final class HeirsTest extends ThreeHeirs {
         again.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS).expectMessage("1");
     }
 
-    /** The heir knows of it, and whom it was for does not. */
+    /** The standby's frames arrive, but the stanza does not reach its recipient's node. */
     @Test
     void whatWasOnItsWayToOthersIsSaidAgain() throws Exception {
         Peer carol = cluster.node(2).client("carol", "c");
@@ -213,7 +215,7 @@ final class HeirsTest extends ThreeHeirs {
         carol.expectMessage("2");
     }
 
-    /** They had it, and the node was lost before it heard so. */
+    /** The recipients have received the stanzas, but the node is lost before it gets their acknowledgements. */
     @Test
     void whatOthersHaveHadComesToThemOnce() throws Exception {
         Peer carol = cluster.node(2).client("carol", "c");
@@ -249,7 +251,7 @@ final class HeirsTest extends ThreeHeirs {
         assertNull(cluster.node(1).directory.binding("alice@trestle.test", "a"));
     }
 
-    /** RFC 6121 8.5.3.2.1 for a chat: to the account, whose other resource gets it. */
+    /** RFC 6121 8.5.3.2.1: a chat message is rerouted to the account, and its other resource receives it. */
     @Test
     void whatNobodyComesForGoesWhereItWouldHaveGone() throws Exception {
         Peer phone = cluster.node(1).client("alice", "phone").available(1);
@@ -278,7 +280,7 @@ final class HeirsTest extends ThreeHeirs {
         bob.chat(alice.jid, "2");
         bob.expectNothing();
         Peer fresh = cluster.node(2).client("alice", "a");
-        // One comes from the heir and one from bob's node.
+        // One message comes from the standby and the other from Bob's node, so their order is not defined.
         Set<String> both = Set.of(fresh.expectBody(), fresh.expectBody());
         assertEquals(Set.of("1", "2"), both);
         bob.chat(alice.jid, "3");
@@ -328,7 +330,7 @@ final class HeirsTest extends ThreeHeirs {
         resumed(alice, 1, id, 0, 0);
     }
 
-    /** A client that hears nothing for long takes its connection for dead. */
+    /** A client that gets no answer for too long considers its connection dead. */
     @Test
     void whatIsNotSafeYetIsNotAcknowledgedAndTheClientIsAnswered() throws Exception {
         enabled(alice);
@@ -345,7 +347,7 @@ final class HeirsTest extends ThreeHeirs {
         assertEquals(1, answer.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
     }
 
-    /** XEP-0198 4: a client ends a stream that takes back what it had acknowledged. */
+    /** XEP-0198 4: a client closes the stream if the server's handled count decreases. */
     @Test
     void aCountIsNeverLowerThanBefore() throws Exception {
         String id = enabled(alice);
@@ -390,7 +392,10 @@ final class HeirsTest extends ThreeHeirs {
         again.expectNothing();
     }
 
-    /** So does a node that starts, and reads the log again: it has no copy, and is not to end what has gone on without it. */
+    /**
+     * A starting node replays the log in this state. It has no replica, and must not end sessions that have continued
+     * elsewhere.
+     */
     @Test
     void aNodeThatDoesNotServeEndsNoSessionOfWhichItReads() throws Exception {
         cluster.node(0).swallows = HeirLink::isFrame;
@@ -451,7 +456,7 @@ final class HeirsTest extends ThreeHeirs {
 
         cluster.log().cut(lonely.id, false);
         lonely.directory.move(Objects.requireNonNull(
-                lonely.directory.binding("alice@trestle.test", "a"))); // it comes into the log after all
+                lonely.directory.binding("alice@trestle.test", "a"))); // The move is committed after all.
         cluster.settle();
         resumed(alice, 1, id, 0, 0).expectMessage("1");
     }

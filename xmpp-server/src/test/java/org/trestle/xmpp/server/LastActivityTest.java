@@ -15,7 +15,7 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0012 and XEP-0202 as dialogues. */
+/** Tests last activity (XEP-0012) and entity time (XEP-0202). */
 final class LastActivityTest {
     private static final String SERVER = TestCluster.DOMAIN;
     private static final String LAST = "<query xmlns='jabber:iq:last'/>";
@@ -100,7 +100,7 @@ final class LastActivityTest {
         assertEquals(version + 2, next(), "and no more while nobody comes or goes");
     }
 
-    /** One more than the index of the last entry; the entry between is the unbinding of alice. */
+    /** Returns the log index of the latest write to the table. */
     private long next() {
         return cluster.node(0).tables.rows(TABLE).stream()
                 .mapToLong(row -> row.version())
@@ -120,7 +120,7 @@ final class LastActivityTest {
         cluster.timers.advance(Duration.ofSeconds(2));
         assertEquals("2", seconds(new Asking(alice), "bob@" + SERVER));
         cluster.timers.advance(Duration.ofMinutes(10));
-        // Another connection, for the first one was silent so long that it is asked whether it lives.
+        // Use a new connection, because the first one has been idle long enough to be pinged.
         Asking later = new Asking(cluster.node(1).client("alice", "later"));
         assertEquals("602", seconds(later, "bob@" + SERVER), "when it is in the table alone");
     }

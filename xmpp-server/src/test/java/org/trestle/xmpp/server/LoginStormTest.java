@@ -16,8 +16,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Everybody logs in: what a login costs the leader and the bus, and that everybody sees everybody. With
- * {@code -Dtrestle.storm.users=1000 -Dtrestle.storm.contacts=50} it is a measurement.
+ * All users log in at once. The test checks the cost in log entries and bus frames, and that all contacts see each
+ * other. With {@code -Dtrestle.storm.users=1000 -Dtrestle.storm.contacts=50} it serves as a benchmark.
  */
 final class LoginStormTest {
     private static final int USERS = Integer.getInteger("trestle.storm.users", 24);
@@ -27,7 +27,7 @@ final class LoginStormTest {
         return Jid.of("u" + Math.floorMod(number, USERS) + "@" + TestCluster.DOMAIN);
     }
 
-    /** User n is subscribed with those up to half of the contacts before and after it in a ring. */
+    /** Arranges the users in a ring, with half of each user's contacts on either side. */
     private static void befriend(TestCluster cluster) throws Exception {
         List<Peer> peers = new ArrayList<>();
         for (int i = 0; i < USERS; i++) {
@@ -95,9 +95,9 @@ final class LoginStormTest {
                         "nodes=%d users=%d contacts=%d commands=%d frames=%d cpu_us_per_login=%d%n",
                         nodes, USERS, CONTACTS, commands, frames, (cpu() - cpu) / 1000 / USERS);
             }
-            // To bind, and to be available; presence itself goes from node to node.
+            // One entry binds the resource and one makes it available. The presence itself is sent over the bus.
             assertEquals(2 * USERS, commands);
-            // At most a notice to, a question to, and an answer from each contact on another node.
+            // At most one presence, one probe and one response for each contact on another node.
             assertTrue(frames <= 3L * USERS * CONTACTS * (nodes - 1) / nodes, () -> "frames");
         }
     }

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.trestle.cluster.time.Timers;
 
-/** Time that stands still until the test moves it. */
+/** A clock that advances only when the test tells it to. */
 final class ManualTimers implements Timers {
     private record Task(long due, Runnable run) {}
 

@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** A full Jid is bound again on another node while stanzas are under way to the former session. */
+/** A full JID is rebound on another node while stanzas are in flight to the previous session. */
 final class MovedJidTest {
     private static final Jid BOB = Jid.of("bob@trestle.test/b");
 
@@ -28,7 +28,7 @@ final class MovedJidTest {
         cluster.close();
     }
 
-    /** All that this peer has sent so far is on the bus, or further. */
+    /** Waits until everything that this peer has sent has reached the bus. */
     private static void sent(Peer peer) throws Exception {
         peer.on(() -> true);
     }
@@ -48,7 +48,7 @@ final class MovedJidTest {
         bob.expectMessage("second");
         cluster.node(1).jammed(false);
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BOB.toString());
-        // Whose stanzas were all under way has them in order, only later.
+        // All of Carol's stanzas were in flight, so they arrive late but in order.
         bob.expectMessage("from carol");
         carol.chat(BOB, "again");
         bob.expectMessage("again");

@@ -7,7 +7,7 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 
-/** Nobody can log in; streams are bound by the tests. */
+/** Offers no SASL mechanisms. The tests bind their streams directly. */
 final class NoMechanisms implements SaslMechanisms {
     @Override
     public SaslOffer offer(String domain, SaslChannel channel) {

@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Nodes die, lag, and come back; sessions and components move. */
+/** Tests routing while nodes fail, lag and recover, and while sessions and components move. */
 final class NodeLossTest {
     private TestCluster cluster;
 
@@ -53,7 +53,7 @@ final class NodeLossTest {
 
         cluster.kill(cluster.node(0));
         bob.chat(alice.jid, "are you there?");
-        bob.expectNothing(); // its link may come back
+        bob.expectNothing(); // The link may still recover.
         assertEquals(3, cluster.node(1).directory.size() - 1, "alice, carol, dave: not declared lost yet");
 
         cluster.declareLost(cluster.node(0));
@@ -98,7 +98,7 @@ final class NodeLossTest {
         Peer alice = cluster.node(0).client("alice", "a");
         tells(alice, first.jid, first);
         Peer second = cluster.node(2).component("cb1");
-        // What the second node is told goes over the same bus: a round trip later it is there.
+        // The presence tracking for the second node travels over the same bus, so it has arrived after one round trip.
         Peer carol = cluster.node(0).client("carol", "c");
         carol.chat(second.jid, "hello");
         second.expectMessage("hello");
@@ -110,7 +110,7 @@ final class NodeLossTest {
         first.expectNothing();
     }
 
-    /** Asks again after each task of a loop: nothing is slept for. */
+    /** Rechecks the condition after each round of event loop tasks, without sleeping. */
     private void await(BooleanSupplier condition) throws Exception {
         for (int turn = 0; turn < 100_000 && !condition.getAsBoolean(); turn++) {
             for (TestCluster.Node node : cluster.nodes) {
@@ -126,7 +126,8 @@ final class NodeLossTest {
     void aStanzaIsSentAfterAReceiverThatMoved() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer old = cluster.node(1).client("alice", "a");
-        // Node 2 is behind: for it alice is on node 1 until the end. Her bind waits for it, her stream does not.
+        // Node 2 lags and still sees Alice on node 1. Her new binding waits for node 2, but her stream already receives
+        // stanzas.
         cluster.log().lag(cluster.node(2).id, true);
         Peer fresh = new Peer(cluster.loop(), old.jid.bare());
         CompletableFuture<?> bound = CompletableFuture.runAsync(() -> {
@@ -141,7 +142,7 @@ final class NodeLossTest {
         assertEquals(StreamError.Condition.CONFLICT, error.condition());
         bob.chat(old.jid, "follow me");
         fresh.expectMessage("follow me");
-        cluster.settle(); // it is counted behind the sending
+        cluster.settle(); // The counter is incremented after the send.
         assertEquals(1, cluster.node(1).counted("xmpp.route", "outcome", "sent-after"));
         assertTrue(!bound.isDone());
         cluster.log().lag(cluster.node(2).id, false);
@@ -221,7 +222,7 @@ final class NodeLossTest {
         Peer old = cluster.node(1).client("alice", "a");
         tells(old, bob.jid, bob);
         bob.expectNothing();
-        // Node 2 is behind and cut off, so that the bind does not wait for it; what comes over the bus still arrives.
+        // Node 2 is cut off from the log, so that the binding does not wait for it. Bus frames still reach it.
         cluster.log().cut(cluster.node(2).id, true);
         Peer fresh = cluster.node(0).client("alice", "a");
         tells(fresh, bob.jid, bob);

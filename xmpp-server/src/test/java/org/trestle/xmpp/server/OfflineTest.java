@@ -29,7 +29,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0160: messages for accounts that are not there, over three nodes. */
+/** Tests offline messages (XEP-0160) across three nodes. */
 final class OfflineTest {
     private static final String TABLE = "of-account.offline";
     private static final String BOB = "bob@trestle.test";
@@ -77,7 +77,7 @@ final class OfflineTest {
         return delays.get(0);
     }
 
-    /** Lets time pass as the loop of this client notices it. */
+    /** Advances the clock in small steps, and lets this client's event loop run after each. */
     private void pass(Peer peer, int seconds) throws Exception {
         for (int i = 0; i < 5 * seconds; i++) {
             cluster.timers.advance(Duration.ofMillis(200));
@@ -86,7 +86,9 @@ final class OfflineTest {
         peer.on(() -> true);
     }
 
-    /** The question for who stays silent after messages; the answer says that they were read. */
+    /**
+     * Expects the ping that a silent client gets after its offline messages. Answering it confirms that they were read.
+     */
     private Iq question(Peer peer) throws Exception {
         pass(peer, 36);
         Iq question = assertInstanceOf(Iq.class, peer.expect());
@@ -106,7 +108,7 @@ final class OfflineTest {
         answer(peer).expectNothing();
     }
 
-    /** A correction must not be read before what it corrects. */
+    /** A correction must not arrive before the message that it corrects. */
     @Test
     void whatIsSaidNowComesBehindAllThatHasWaited() throws Exception {
         for (int i = 0; i < 150; i++) {
@@ -230,7 +232,7 @@ final class OfflineTest {
 
     @Test
     void whatIsStoredTooLateFindsWhoIsThere() throws Exception {
-        // A sender's node that does not know yet that somebody is available stores the message.
+        // A sender's node that has not yet seen the recipient become available stores the message.
         Peer bob = cluster.node(1).client("bob", "b");
         cluster.log().lag(cluster.node(0).id, true);
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, null));
@@ -262,7 +264,7 @@ final class OfflineTest {
         assertEquals(0, kept());
     }
 
-    /** Scripts log in, read, and close: none of them answers a question. */
+    /** Scripts log in, read and close their stream without answering pings. */
     @Test
     void whoEndsTheStreamInOrderHasReadThem() throws Exception {
         chats("one", "two");
@@ -279,7 +281,7 @@ final class OfflineTest {
         chats("one");
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         bob.expectMessage("one");
-        // Said before the message was read, perhaps.
+        // The client may have sent this before it read the message.
         bob.expectNothing();
         pass(bob, 2);
         assertEquals(1, kept());
@@ -299,14 +301,14 @@ final class OfflineTest {
         bob.expectMessage("one");
         pass(bob, 8);
         assertEquals(1, kept(), "it may be on its way");
-        // Its own presence and the message.
+        // The count covers the client's own presence and the message.
         bob.on(() -> bob.management().acknowledged(2));
         pass(bob, 5);
         assertEquals(0, kept());
         bob.expectNothing();
     }
 
-    /** There is always something that he has not acknowledged yet. */
+    /** The client always has at least one unacknowledged stanza. */
     @Test
     void whoIsWrittenToAllTheTimeHasReadThemToo() throws Exception {
         chats("one");
@@ -359,7 +361,7 @@ final class OfflineTest {
         for (Peer peer : peers) {
             peer.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         }
-        // Each hears of all three; the messages are in between, at one of them.
+        // Each resource receives the presence of all three. One of them receives the messages in between.
         List<String> came = new ArrayList<>();
         Set<Peer> takers = new HashSet<>();
         for (Peer peer : peers) {
@@ -372,7 +374,7 @@ final class OfflineTest {
                 }
             }
         }
-        // What has not come before the third presence comes behind it.
+        // The remaining messages arrive after the third presence.
         for (int i = 0; came.size() < 3; i = (i + 1) % peers.length) {
             if (peers[i].next() instanceof Message message) {
                 takers.add(peers[i]);
@@ -381,7 +383,7 @@ final class OfflineTest {
         }
         assertEquals(List.of("one", "two", "three"), came);
         assertEquals(1, takers.size());
-        for (Peer peer : peers) { // who comes while another one does can hear of him twice
+        for (Peer peer : peers) { // Resources that log in concurrently can receive each other's presence twice.
             for (Stanza more = peer.next(); more != null; more = peer.next()) {
                 assertInstanceOf(Presence.class, more);
             }

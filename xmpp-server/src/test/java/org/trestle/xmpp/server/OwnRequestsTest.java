@@ -16,7 +16,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
-/** The server asks a call bridge. */
+/** Tests the server's own IQ requests to a call bridge. */
 final class OwnRequestsTest {
     private static final DomainJid CB1 = DomainJid.of("cb1.trestle.test");
     private static final Element QUESTION = Element.of("join", "urn:example").build();

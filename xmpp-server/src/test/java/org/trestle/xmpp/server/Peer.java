@@ -42,7 +42,10 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** A client or component of a {@link TestCluster}: what it is sent waits in order until the test expects it. */
+/**
+ * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
+ * expects them.
+ */
 final class Peer {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
@@ -61,7 +64,10 @@ final class Peer {
     private volatile boolean writable = true;
     private boolean open = true;
     private boolean abandoned;
-    /** Whether the stream was dropped while it handed over a stanza: a real one has more to hand over. */
+    /**
+     * Whether the stream was dropped while it was dispatching a stanza. A real stream may have more stanzas to
+     * dispatch.
+     */
     volatile boolean torn;
 
     private volatile boolean endedItself;
@@ -72,7 +78,7 @@ final class Peer {
     private long unread = -1;
 
     private int sent;
-    /** What the server has for the connection while that takes nothing; null while it does. */
+    /** The output that has not reached the socket while writes are blocked; null otherwise. */
     private @Nullable List<Stanza> stuck;
 
     Peer(EventLoop loop, Jid jid) {
@@ -85,7 +91,7 @@ final class Peer {
         return bind(node, loop, account, resource, WebQuery.NONE);
     }
 
-    /** With what its URL says. */
+    /** Binds a resource for a client with these URL parameters. */
     static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource, WebQuery query)
             throws Exception {
         Peer peer = new Peer(loop, account);
@@ -100,7 +106,7 @@ final class Peer {
         return login(node, resource).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** The same without waiting for the answer. */
+    /** Starts binding a resource without waiting for the result. */
     CompletableFuture<BindResult> login(TestCluster.Node node, @Nullable String resource) {
         Connection stream = new Connection();
         BareJid account = (BareJid) jid;
@@ -125,12 +131,12 @@ final class Peer {
                 .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Runs on the loop and waits for it. */
+    /** Runs a task on the peer's event loop and waits for its result. */
     <T> T on(Supplier<T> task) throws Exception {
         return CompletableFuture.supplyAsync(task, loop).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Sends a white space. */
+    /** Sends a whitespace keepalive. */
     Peer space() {
         heard.set(true);
         return this;
@@ -166,7 +172,7 @@ final class Peer {
                 .content();
     }
 
-    /** Sends initial presence and waits until it is in force: a client hears its own. */
+    /** Sends initial presence and waits until the server reflects it, which shows that it has taken effect. */
     Peer available(int priority) throws Exception {
         send(Presence.of(
                 Presence.Type.AVAILABLE,
@@ -187,7 +193,7 @@ final class Peer {
         return stanza;
     }
 
-    /** The next stanza that is there already; null when there is none. */
+    /** Returns the next stanza without waiting, or null if there is none. */
     @Nullable
     Stanza next() throws Exception {
         on(() -> true);
@@ -200,7 +206,7 @@ final class Peer {
         return message;
     }
 
-    /** What the next message says. */
+    /** Returns the body of the next message. */
     String expectBody() throws Exception {
         return body(assertInstanceOf(Message.class, expect()));
     }
@@ -218,7 +224,7 @@ final class Peer {
         return presence;
     }
 
-    /** One presence of this type of each of these, in any order. */
+    /** Expects one presence of this type from each address, in any order. */
     void expectPresences(Presence.Type type, Jid... from) throws Exception {
         Set<Jid> came = new HashSet<>();
         for (int i = 0; i < from.length; i++) {
@@ -236,7 +242,7 @@ final class Peer {
         return iq;
     }
 
-    /** The next stanza is an error of this condition, from whom the refused stanza was for. */
+    /** Expects an error with this condition from the recipient of the refused stanza. */
     Stanza expectError(StanzaError.Condition condition, String from) throws Exception {
         Stanza stanza = expect();
         Element error = stanza.child("error", Namespaces.CLIENT);
@@ -247,7 +253,7 @@ final class Peer {
         return stanza;
     }
 
-    /** Nothing came before this: a ping to the server goes out and its answer is the next thing that comes. */
+    /** Asserts that no stanza is pending, by pinging the server and expecting the response next. */
     Peer expectNothing() throws Exception {
         String id = "nothing-" + NUMBERS.incrementAndGet();
         send(Iq.of(
@@ -260,12 +266,12 @@ final class Peer {
         return this;
     }
 
-    /** How many stanzas have come so far; they are taken out. */
+    /** Empties the inbox and returns the number of stanzas that it held. */
     int drained() {
         return inbox.drainTo(new ArrayList<>());
     }
 
-    /** How the server ended the stream; null when the peer did. */
+    /** Waits for the stream to end, and returns its stream error or null if there was none. */
     @Nullable
     StreamError ended() throws Exception {
         return ended.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
@@ -275,7 +281,7 @@ final class Peer {
         return ended.isDone();
     }
 
-    /** The next change of reading. */
+    /** Waits until the server pauses or resumes reading, and returns whether it now reads. */
     boolean reading() throws Exception {
         Boolean on = readings.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
         assertNotNull(on, "reading was not changed");
@@ -286,7 +292,7 @@ final class Peer {
         return readings.isEmpty();
     }
 
-    /** Whether the peer takes what it is sent. */
+    /** Sets whether the peer keeps up with its output. */
     Peer writable(boolean now) throws Exception {
         writable = now;
         on(() -> {
@@ -299,7 +305,7 @@ final class Peer {
         return this;
     }
 
-    /** From now on nothing that it is sent gets as far as the socket, until the connection breaks. */
+    /** Keeps all further output from reaching the socket, until the connection breaks. */
     Peer sticks() throws Exception {
         on(() -> stuck = new ArrayList<>());
         return this;
@@ -320,7 +326,7 @@ final class Peer {
         });
     }
 
-    /** The connection breaks without a word. */
+    /** Breaks the connection without ending the stream. */
     Peer breaks() throws Exception {
         on(() -> {
             over(null, true);
@@ -341,7 +347,7 @@ final class Peer {
         return this;
     }
 
-    /** Enables stream management; gives the identity by which the stream can be resumed. */
+    /** Enables stream management and returns the resumption ID. */
     @Nullable
     String enable(boolean resume, int seconds) throws Exception {
         return on(() -> {
@@ -364,13 +370,13 @@ final class Peer {
         return management;
     }
 
-    /** Says whether somebody looks at the client (XEP-0352). */
+    /** Sends a client state indication (XEP-0352). */
     Peer nonza(String name) throws Exception {
         assertEquals(true, nonzaTaken(Element.of(name, "urn:xmpp:csi:0").build()));
         return this;
     }
 
-    /** Sends an element that is no stanza; whether the server knows it. */
+    /** Sends a nonza and returns whether the server recognizes it. */
     boolean nonzaTaken(Element element) throws Exception {
         return on(() -> {
             StreamListener above = listener;
@@ -379,18 +385,18 @@ final class Peer {
         });
     }
 
-    /** Says how many stanzas have come. */
+    /** Acknowledges this many received stanzas. */
     @Nullable
     StreamError acknowledge(int count) throws Exception {
         return on(() -> management().acknowledged(count));
     }
 
-    /** How many stanzas of this peer were taken. */
+    /** Returns how many of this peer's stanzas the server has handled. */
     int handled() throws Exception {
         return on(() -> management().handled());
     }
 
-    /** Asks how many stanzas of this peer were taken; the answer is there when none of them can be lost. */
+    /** Requests an acknowledgement. The result completes when the stanzas would survive a node failure. */
     CompletableFuture<Integer> safe() throws Exception {
         CompletableFuture<Integer> answer = new CompletableFuture<>();
         on(() -> {
@@ -409,7 +415,7 @@ final class Peer {
                 .thenCompose(stage -> stage);
     }
 
-    /** Another connection of the account of this peer, which asks to go on with its session. */
+    /** Resumes this peer's session on the new connection {@code fresh}. */
     ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
         ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (result instanceof ResumeResult.Resumed resumed) {
@@ -425,7 +431,7 @@ final class Peer {
                 buffers.directOutput(0);
             }
             ended.complete(error);
-            // As a real stream does: its end is told a turn of the loop later.
+            // Like a real stream, report the close in the next event loop iteration.
             loop.execute(() -> {
                 if (watch != null) {
                     watch.over();
@@ -504,7 +510,7 @@ final class Peer {
                 return stuck.add(stanza);
             }
             if (watch != null) {
-                loop.execute(() -> watch.written(count)); // as a real stream: at the end of the turn
+                loop.execute(() -> watch.written(count)); // Like a real stream, flush at the end of the iteration.
             }
             return inbox.add(stanza);
         }

@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
-/** Sessions come, go, replace each other and die with their node at random: everybody hears of each end exactly once. */
+/**
+ * Sessions start, end, replace each other and fail with their node at random. Every recipient of a session's presence
+ * must be notified of its end exactly once.
+ */
 final class PresenceStormTest {
     private static final int ACCOUNTS = 6;
     private static final int STEPS = 150;
@@ -20,7 +23,7 @@ final class PresenceStormTest {
     private record Live(Peer peer, TestCluster.Node node) {}
 
     private final Map<Integer, Live> live = new HashMap<>();
-    // Receiver to those whose presence it has.
+    // For each recipient, the senders whose presence it has.
     private final Map<Peer, Set<Peer>> told = new HashMap<>();
     private Random random;
     private TestCluster cluster;
@@ -93,7 +96,7 @@ final class PresenceStormTest {
         end(dead);
     }
 
-    /** These are gone: whoever was told of them hears it, in any order, and nothing else. */
+    /** Expects unavailable presence of these peers, in any order, at exactly the recipients that had their presence. */
     private void end(Set<Peer> gone) throws Exception {
         told.keySet().removeAll(gone);
         for (Map.Entry<Peer, Set<Peer>> entry : told.entrySet()) {

@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** RFC 6121 3 as dialogues, on one node and across two, with users and components. */
+/** Tests presence subscriptions (RFC 6121 3) on one node and across two, with users and components. */
 final class PresenceSubscriptionsTest extends RosterHarness {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
@@ -30,13 +30,13 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         alice.send(Presence.of(Presence.Type.SUBSCRIBE, null, Jid.of("bob@trestle.test/anything")));
         assertEquals("<item jid='bob@trestle.test' ask='subscribe' subscription='none'/>", pushed(alice));
         subscription(bob, Presence.Type.SUBSCRIBE, ALICE);
-        // Who has only asked is in no roster, and a request is for those who can see it.
+        // A pending requester does not appear in the roster, and only available resources get the request.
         shy.expectNothing();
         assertEquals("<query/>", get(shy, null));
         bob.send(Presence.of(Presence.Type.SUBSCRIBED, null, ALICE));
         assertEquals("<item jid='alice@trestle.test' subscription='from'/>", pushed(bob));
         assertEquals("<item jid='alice@trestle.test' subscription='from'/>", pushed(shy));
-        // Between two nodes the contact's presence and the answer come by two ways.
+        // Across two nodes, the contact's presence and the approval take different paths.
         if (node == 0) {
             subscription(alice, Presence.Type.SUBSCRIBED, BOB);
             assertEquals("<item jid='bob@trestle.test' subscription='to'/>", pushed(alice));
@@ -49,7 +49,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         }
         alice.expectNothing();
         assertEquals("<query><item jid='bob@trestle.test' subscription='to'/></query>", get(alice, null));
-        // 3.1.3: who is subscribed already is told so, and bob is not bothered.
+        // RFC 6121 3.1.3: the server answers a request from an existing subscriber without involving Bob.
         alice.send(Presence.of(Presence.Type.SUBSCRIBE, null, BOB));
         alice.expectNothing();
         bob.expectNothing();
@@ -106,7 +106,10 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         alice.expectNothing();
     }
 
-    /** What the other one hears, in any order of the stanza and the presence, and both rosters. */
+    /**
+     * Checks both rosters and what the contact receives. The subscription stanza and the presence may arrive in any
+     * order.
+     */
     @ParameterizedTest
     @CsvSource({
         "UNSUBSCRIBED, 0, to, from",
@@ -175,7 +178,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         subscription(alice, Presence.Type.SUBSCRIBE, room);
         alice.send(Presence.of(Presence.Type.SUBSCRIBED, null, room));
         assertEquals("<item jid='room@cb1.trestle.test' subscription='both'/>", pushed(alice));
-        // The answer, and the presence of those who are there, leave at the same time.
+        // The approval and the presence of the available resources are sent concurrently.
         bridge.expect();
         bridge.expect();
         bridge.send(Presence.of(Presence.Type.PROBE, room, ALICE));

@@ -15,7 +15,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** RFC 6121 4 as dialogues: whose presence goes to whom. Alice and bob are subscribed to each other, carol to nobody. */
+/** Tests presence delivery (RFC 6121 4). Alice and Bob are subscribed to each other, and Carol has no subscriptions. */
 final class PresenceTest {
     private static final Jid ALICE = Jid.of("alice@trestle.test");
     private static final Jid BOB = Jid.of("bob@trestle.test");
@@ -36,7 +36,7 @@ final class PresenceTest {
         cluster.close();
     }
 
-    /** The second one gets the presence of the first. */
+    /** Subscribes the second peer to the presence of the first. */
     private void subscribe(Peer of, Peer to) throws Exception {
         of.send(Presence.of(Presence.Type.SUBSCRIBED, null, to.jid));
         of.expectNothing();
@@ -77,7 +77,7 @@ final class PresenceTest {
         alice.expectPresences(Presence.Type.AVAILABLE, bob.jid, phone.jid);
         assertEquals(BOB, bob.expectPresence(Presence.Type.AVAILABLE, alice.jid).to());
         phone.expectPresence(Presence.Type.AVAILABLE, alice.jid);
-        // A client that is only connected hears of nobody.
+        // A client that has not sent initial presence receives none.
         Peer connected = cluster.node(1).client("bob", "connected");
         connected.expectNothing();
         alice.expectNothing();
@@ -104,7 +104,7 @@ final class PresenceTest {
             Presence presence = peer.expectPresence(Presence.Type.AVAILABLE, alice.jid);
             assertEquals("away", presence.child("show", Namespaces.CLIENT).text());
         }
-        // Nobody is asked again.
+        // Subsequent presence triggers no probes.
         alice.expectNothing();
     }
 
@@ -120,7 +120,7 @@ final class PresenceTest {
         Peer carol = cluster.node(2).client("carol", "c");
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, carol.jid));
         carol.expectPresence(Presence.Type.AVAILABLE, alice.jid);
-        // Bob is told by subscription and need not be told twice.
+        // Bob is a subscriber and must not be notified twice.
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, BOB));
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
         Element bye = Element.of("status", Namespaces.CLIENT).text("bye").build();
@@ -167,7 +167,7 @@ final class PresenceTest {
         carol.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, carol.jid));
         carol.expectPresence(Presence.Type.AVAILABLE, alice.jid);
-        // It makes nobody available for others.
+        // Directed presence does not make the session available to others.
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         bob.expectNothing();
         alice.breaks();

@@ -26,13 +26,13 @@ import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.StreamLimits;
 
-/** Two whole servers with real sockets and real streams; only the cluster below them is in memory. */
+/** Two complete servers with real sockets and streams. Only the cluster below them is simulated in memory. */
 abstract class RealServers {
     final List<XmppServer> servers = new ArrayList<>();
     EventLoopGroup loops;
     TestCluster cluster;
 
-    /** Takes everybody's word for it. */
+    /** Accepts any credentials. */
     private static final class Trusting implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslChannel channel) {
@@ -49,7 +49,10 @@ abstract class RealServers {
         }
     }
 
-    /** As usual, but who writes to a slow receiver waits as long as it takes: a quarter of a second is real time here. */
+    /**
+     * Uses the default limits, except that a slow recipient pauses its senders for much longer, because these tests run
+     * in real time.
+     */
     private static final SessionLimits PATIENT = new SessionLimits(
             SessionLimits.DEFAULT.maxSessions(),
             SessionLimits.DEFAULT.maxDirected(),
@@ -77,7 +80,7 @@ abstract class RealServers {
         return HandshakeGate.unlimited();
     }
 
-    /** How people log in. */
+    /** Returns the SASL mechanisms of the servers. */
     SaslMechanisms mechanisms() {
         return new Trusting();
     }

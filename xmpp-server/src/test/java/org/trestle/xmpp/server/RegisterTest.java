@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
 
-/** XEP-0077 as dialogues. */
+/** Tests in-band registration (XEP-0077). */
 final class RegisterTest {
     private static final String SERVER = TestCluster.DOMAIN;
     private static final String ALICE = "alice@" + SERVER;

@@ -29,7 +29,7 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Acknowledgements and resumption (XEP-0198) above the stream. */
+/** Tests acknowledgements and resumption (XEP-0198) above the stream layer. */
 final class ResumptionTest {
     private static final Duration TIME = Duration.ofMinutes(5);
     private static final Duration ANSWER = Duration.ofSeconds(30);
@@ -121,7 +121,7 @@ final class ResumptionTest {
         assertTrue(bob.requests.isEmpty());
     }
 
-    /** RFC 6120 4.9.3.16: the stream and its security context are over; what was done on it is not. */
+    /** RFC 6120 4.9.3.16: the stream and its security context end, but the session survives. */
     @Test
     void aStreamEndsWithItsCertificateAndTheSessionGoesOnWithAnother() throws Exception {
         String id = enabled(bob);
@@ -345,7 +345,7 @@ final class ResumptionTest {
         bob.breaks();
         cluster.timers.advance(TIME.plusSeconds(2));
         phone.expectPresence(Presence.Type.UNAVAILABLE, bob.jid);
-        // The loop on which the session ended has finished with it.
+        // Wait until the session's event loop has finished ending it.
         bob.on(() -> true);
         phone.expectNothing();
         alice.expectNothing();
@@ -372,7 +372,7 @@ final class ResumptionTest {
         Peer later = cluster.node(0).client("bob", "later").available(0);
         List<String> bodies = new ArrayList<>();
         while (bodies.size() < 2) {
-            // Between them the store may ask whether they have come.
+            // The offline store may send pings between the messages.
             if (later.expect() instanceof Message message) {
                 bodies.add(body(message));
                 assertEquals(
@@ -386,14 +386,14 @@ final class ResumptionTest {
         alice.expectNothing();
     }
 
-    /** Who came later and wants copies of what comes was sent none of what came before. */
+    /** A resource that logs in and enables carbons later has not received copies of earlier messages. */
     @Test
     void whatCameBeforeAnotherResourceIsNotTakenForCopied() throws Exception {
         enabled(bob);
         bob.breaks();
         alice.chat(bob.jid, "while nobody else was there");
         alice.expectNothing();
-        cluster.settle(); // the session has it
+        cluster.settle(); // The message is now in the session's queue.
         Peer phone = cluster.node(0).client("bob", "phone").available(0);
         phone.send(Iq.of(
                 Iq.Type.SET,

@@ -13,7 +13,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
-/** Two nodes, and what clients say and hear of rosters. */
+/** A two-node cluster with helpers for roster requests and pushes. */
 abstract class RosterHarness {
     static final String NS = "jabber:iq:roster";
     static final Jid ALICE = Jid.of("alice@trestle.test");
@@ -63,7 +63,7 @@ abstract class RosterHarness {
         return id;
     }
 
-    /** What the push says, without its version. */
+    /** Expects a roster push and returns its content without the version. */
     static String pushed(Peer peer) throws Exception {
         Iq push = assertInstanceOf(Iq.class, peer.expect());
         assertEquals(Iq.Type.SET, push.type(), push::toString);

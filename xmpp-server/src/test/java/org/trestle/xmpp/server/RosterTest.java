@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** RFC 6121 2 as dialogues: rosters, their versions, pushes and limits, on one node and across two. */
+/** Tests rosters (RFC 6121 2) with their versions, pushes and limits, on one node and across two. */
 final class RosterTest extends RosterHarness {
     @Test
     void aRosterSetIsPushedToAllInterestedResourcesOnAllNodes() throws Exception {
@@ -34,7 +34,7 @@ final class RosterTest extends RosterHarness {
         home.expectIq(Iq.Type.RESULT, id);
         assertEquals(item, pushed(desk));
         shy.expectNothing();
-        // A client may say neither what is subscribed nor what is asked.
+        // A client cannot set the subscription or ask attributes.
         set(
                 home,
                 item("nurse@other.test")
@@ -88,14 +88,14 @@ final class RosterTest extends RosterHarness {
         String whole = "<query ver='" + version + "'><item jid='nurse@other.test' subscription='none'/></query>";
         assertEquals(whole, get(other, ""));
         assertEquals(whole, get(other, "something else"));
-        // Also what is gone is a change.
+        // A removal also changes the version.
         set(alice, item("nurse@other.test").attribute("subscription", "remove").build());
         String later = version(other);
         assertEquals("<query ver='" + later + "'/>", get(other, version));
         assertTrue(Long.parseLong(later) > Long.parseLong(version));
     }
 
-    /** 2.6.3: whoever is cut off between two pushes of one change gets the rest when he comes back. */
+    /** RFC 6121 2.6.3: a client that disconnects between two pushes of one change gets the rest at its next login. */
     @Test
     void onlyTheLastPushOfAChangeHasItsVersion() throws Exception {
         Peer alice = interested(0, "alice", "a");
@@ -153,7 +153,7 @@ final class RosterTest extends RosterHarness {
         again.expectPresence(Presence.Type.AVAILABLE, bob.jid);
     }
 
-    /** A push is an iq that was not answered when the session ended (XEP-0198): nobody is told, and the session is over. */
+    /** An unacknowledged push (XEP-0198) is discarded without an error when the session ends. */
     @Test
     void aPushThatWasNotAcknowledgedIsNobodysError() throws Exception {
         Peer desk = cluster.node(1).client("alice", "desk").available(0);

@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
-/** RFC 6121 section 8, rule by rule, with the receiver's sessions on the sender's node and on another. */
+/** Tests each rule of RFC 6121 section 8, with the recipient's sessions on the sender's node and on another. */
 final class RoutingRulesTest {
     private static final String BOB = "bob@trestle.test";
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
@@ -207,7 +207,7 @@ final class RoutingRulesTest {
         assertEquals(Jid.of(BOB), asked.to());
     }
 
-    // 8.5.3.1: the full Jid is connected.
+    // 8.5.3.1: the full JID is connected.
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})

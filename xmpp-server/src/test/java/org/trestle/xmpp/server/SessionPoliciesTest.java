@@ -22,7 +22,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.StreamError;
 
-/** What the operator decides about sessions: resources that are taken, domains that go, clients that are to go elsewhere. */
+/** Tests the operator's policies for sessions: resource conflicts, removed domains and redirected clients. */
 final class SessionPoliciesTest {
     private TestCluster cluster;
 
@@ -87,7 +87,7 @@ final class SessionPoliciesTest {
         assertFalse(jid.resource().startsWith("x"), jid::toString);
     }
 
-    /** Another node's claim is in the log, and this one has not heard of it when it decides. */
+    /** Another node's binding is already in the log, but this node has not applied it when it decides. */
     @ParameterizedTest
     @EnumSource
     void ofTwoClaimsAtTheSameMomentThePolicyDecides(ConflictPolicy policy) throws Exception {

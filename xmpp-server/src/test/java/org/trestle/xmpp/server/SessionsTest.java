@@ -261,7 +261,7 @@ final class SessionsTest {
                 new Peer(cluster.loop(), BareJid.of("alice@trestle.test")).bind(cluster.node(0), "a"));
         assertFalse(bob.isEnded());
 
-        // The Jids could not be given back meanwhile; they are as soon as there is a cluster again.
+        // The directory entries could not be removed without a quorum. They are removed as soon as it returns.
         cluster.log().cut(cluster.node(0).id, false);
         assertNotNull(binding("alice", "a"));
         cluster.node(0).serve(true);

@@ -21,8 +21,8 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ClusterState;
 
 /**
- * One log for several nodes in one process: each entry is applied at every node before its submit returns, except at nodes
- * that were told to lag, which get what they missed when they catch up.
+ * One log for several nodes in one process. Every node applies an entry before its submit returns, except lagging
+ * nodes, which apply it when they catch up.
  */
 final class SharedLog {
     private record Waiting(long index, CompletableFuture<Void> done) {}
@@ -50,14 +50,14 @@ final class SharedLog {
         }
     }
 
-    /** Entries so far. */
+    /** Returns the number of entries. */
     int size() {
         synchronized (lock) {
             return entries.size();
         }
     }
 
-    /** While it lags a node applies nothing. */
+    /** Makes a node stop applying entries, or catch up. */
     void lag(NodeId node, boolean on) {
         synchronized (lock) {
             if (on) {
@@ -70,7 +70,10 @@ final class SharedLog {
         }
     }
 
-    /** A node without the others: its writes fail, it applies nothing, and nobody waits for it. */
+    /**
+     * Isolates a node or reconnects it. While it is isolated, its writes fail, it applies nothing, and no other node
+     * waits for it.
+     */
     void cut(NodeId node, boolean on) {
         synchronized (lock) {
             if (on) {
@@ -126,7 +129,7 @@ final class SharedLog {
         return reply;
     }
 
-    /** Completes when all that can be reached have applied the entry. */
+    /** Completes when all reachable nodes have applied the entry. */
     CompletionStage<Void> everywhere(long index) {
         synchronized (lock) {
             Waiting wait = new Waiting(index, new CompletableFuture<>());
@@ -170,7 +173,7 @@ final class SharedLog {
                     return held.result;
                 }
                 if (applying) {
-                    // A listener writes: its turn comes after what it was told of.
+                    // A listener's write is appended after the entry that triggered it.
                     CompletableFuture<byte[]> written = new CompletableFuture<>();
                     later.add(() -> submit(command).whenComplete((reply, failed) -> {
                         if (failed == null) {

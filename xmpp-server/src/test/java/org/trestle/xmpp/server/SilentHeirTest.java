@@ -13,7 +13,7 @@ import org.trestle.xmpp.heir.HeirLink;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stream.ResumeResult;
 
-/** A node and its heir do not hear each other: one of them is about to be lost. */
+/** A node and its standby cannot reach each other, so one of them is about to be declared lost. */
 final class SilentHeirTest {
     private TestCluster cluster;
     private TestCluster.Node node;
@@ -39,7 +39,7 @@ final class SilentHeirTest {
         cluster.close();
     }
 
-    /** How many stanzas alice gets in the next second. */
+    /** Advances the clock by a second and returns how many stanzas Alice has received. */
     private int aSecond() throws Exception {
         cluster.settle();
         for (int i = 0; i < 5; i++) {
@@ -97,7 +97,7 @@ final class SilentHeirTest {
         alice.expectMessage("1");
     }
 
-    /** The heir has heard of the first one, and could not say so. */
+    /** The standby has received the first stanza, but its acknowledgement is lost. */
     @Test
     void whatItsSenderWouldNotSendAgainFollowsWhenTheNodeIsBack() throws Exception {
         Peer bridge = node.component("cb1");
@@ -134,7 +134,7 @@ final class SilentHeirTest {
         }
         cluster.node(2).lanes.get(0).execute(() -> cluster.node(2).giveBack(node.id));
 
-        // Hers waited with an heir that began anew afterwards; his heir had done so before.
+        // Alice's standby started a new epoch after her session was assigned to it; Bob's standby did so before.
         Peer her = new Peer(cluster.loop(), BareJid.of("alice@trestle.test"));
         assertInstanceOf(ResumeResult.Resumed.class, alice.resume(node, her, id, 0));
         her.expectMessage("1");
@@ -145,7 +145,7 @@ final class SilentHeirTest {
         assertNull(node.directory.binding("carol@trestle.test", "c"), "she could not go on");
     }
 
-    /** The node that she comes to has not read yet that hers has begun anew. */
+    /** The node on which Alice resumes has not yet seen her old node start a new epoch. */
     @Test
     void aSessionThatItsNodeHasJustLeftToTheHeirIsResumed() throws Exception {
         TestCluster.Node next = cluster.node(2);

@@ -110,7 +110,7 @@ abstract class SmallMemoryCluster {
         return account(node, AnonymousNames.next());
     }
 
-    /** Enables resumption and breaks the connection. Returns the name by which the session is resumed. */
+    /** Enables resumption, breaks the connection and returns the resumption ID. */
     static String detach(Peer peer) throws Exception {
         String id = ThreeHeirs.enabled(peer);
         peer.breaks();

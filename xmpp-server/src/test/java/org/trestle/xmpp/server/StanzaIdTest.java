@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** XEP-0359: which ids a message has when it arrives. */
+/** Tests which stanza IDs (XEP-0359) a delivered message has. */
 final class StanzaIdTest {
     private static final String SID = "urn:xmpp:sid:0";
     private static final Jid BOB = Jid.of("bob@trestle.test");

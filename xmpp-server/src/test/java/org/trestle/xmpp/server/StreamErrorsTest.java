@@ -34,7 +34,7 @@ import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLimits;
 
-/** How each stream error of RFC 6120 4.9.3 is provoked, and that nobody else notices. */
+/** Provokes each stream error of RFC 6120 4.9.3 and checks that other streams are unaffected. */
 final class StreamErrorsTest {
     private static final String STREAMS = " xmlns:stream='http://etherx.jabber.org/streams'";
     private static final String OPEN =
@@ -44,12 +44,15 @@ final class StreamErrorsTest {
     private static final String WHO_EXPIRES = "brief";
 
     /**
-     * Nobody outside of the cluster is asked when somebody authenticates, and the RFC forbids to say this of what is within
-     * the administrative domain: then it is internal-server-error, see {@code theClusterIsNoRemoteEntity}.
+     * The server never sends this error. Authentication involves nothing outside the cluster, and the RFC requires
+     * internal-server-error for failures within the administrative domain; see {@code theClusterIsNoRemoteEntity}.
      */
     private static final Set<Condition> NEVER_SAID = EnumSet.of(Condition.REMOTE_CONNECTION_FAILED);
 
-    /** The ports of a node on which all is usual, of one that is going away, of one with little patience, of one with TLS. */
+    /**
+     * The servers: one with the default settings, one that is draining, one with short timeouts, and one that requires
+     * TLS.
+     */
     private static final int USUAL = 0;
 
     private static final int LEAVING = 1;
@@ -62,12 +65,12 @@ final class StreamErrorsTest {
     private EventLoopGroup loops;
     private TestCluster cluster;
 
-    /** Provokes an error on the stream that it gives back. */
+    /** Provokes an error and returns the stream on which it occurs. */
     private interface Provocation {
         Wire provoke() throws Exception;
     }
 
-    /** Takes everybody's word for it, and makes a mistake with one name. */
+    /** Accepts any credentials, but fails with an internal error for one user name. */
     private static final class Trusting implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslChannel channel) {
@@ -188,7 +191,8 @@ final class StreamErrorsTest {
         all.put(Condition.CONFLICT, this::conflict);
         all.put(
                 Condition.CONNECTION_TIMEOUT,
-                () -> kept(new Wire(clients(HASTY)))); // who says something may come too late for saying it
+                () -> kept(new Wire(
+                        clients(HASTY)))); // The client sends nothing, because a write could fail after the timeout.
         all.put(Condition.HOST_GONE, this::hostGone);
         all.put(Condition.HOST_UNKNOWN, () -> say(OPEN.replace("trestle.test", "nowhere.test")));
         all.put(Condition.IMPROPER_ADDRESSING, () -> say(OPEN.replace("to='trestle.test'", "")));
@@ -266,7 +270,9 @@ final class StreamErrorsTest {
         return wire;
     }
 
-    /** RFC 6120 4.9.3.15: what fails within the administrative domain is no remote-connection-failed. */
+    /**
+     * RFC 6120 4.9.3.15: a failure within the administrative domain must not be reported as remote-connection-failed.
+     */
     @Test
     void theClusterIsNoRemoteEntity() throws Exception {
         InetSocketAddress address = servers.get(USUAL).components().get(0);

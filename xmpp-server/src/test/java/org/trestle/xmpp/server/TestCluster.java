@@ -64,15 +64,18 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.LoginWatch;
 
-/** Several servers in one process: the real router, sessions and components over a log and a bus in memory. */
+/** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
 final class TestCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
     static final long PATIENCE_SECONDS = 90;
 
-    /** Client's loop, link, receiver's loop, and the same way back. */
+    /**
+     * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
+     * back.
+     */
     private static final int HOPS = 6;
 
-    /** What a link between nodes holds before its senders are to wait. */
+    /** The bytes in flight on a link at which its senders are paused. */
     private static final int CONGESTED_BYTES = 256 * 1024;
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(3, LocalIoHandler.newFactory());
@@ -101,7 +104,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** From now on sessions that can be resumed outlive their nodes. */
+    /** Enables session replication, so that resumable sessions survive their nodes. */
     TestCluster withHeirs() throws Exception {
         for (Node node : nodes) {
             Change level = node.state.bears(node.id, 1 << 30);
@@ -132,7 +135,7 @@ final class TestCluster implements AutoCloseable {
         return loops.next();
     }
 
-    /** Sent between nodes so far. */
+    /** Returns the number of frames sent between nodes. */
     long frames() {
         return frames.get();
     }
@@ -142,8 +145,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until what was under way has arrived: every loop, those of clients and those between nodes, has done what it had
-     * to do, as often as a stanza can hop from one to the next.
+     * Waits until all in-flight stanzas have arrived, by draining every client and bus event loop once per possible
+     * hop.
      */
     void settle() throws Exception {
         for (int hop = 0; hop < HOPS; hop++) {
@@ -155,7 +158,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** As {@link #settle}, behind what was put off for a millisecond or two. */
+    /** Like {@link #settle}, but also waits for tasks that were delayed by a few milliseconds. */
     void settleAll() throws Exception {
         for (EventLoopGroup group : List.of(loops, busLoops)) {
             for (EventExecutor loop : group) {
@@ -165,19 +168,22 @@ final class TestCluster implements AutoCloseable {
         settle();
     }
 
-    /** The node is dead: it sends and hears nothing any more; the others have not noticed. */
+    /** Crashes the node. It neither sends nor receives, and the other nodes have not noticed yet. */
     void kill(Node node) {
         node.dead = true;
         log.cut(node.id, true);
     }
 
-    /** The node is cut off: what is sent to it is under way until it is declared lost. */
+    /** Isolates the node. Frames sent to it stay in flight until it is declared lost. */
     void cutOff(Node node) {
         node.cutOff = true;
         log.cut(node.id, true);
     }
 
-    /** The others declare it lost, in one entry, and are given back what it has not acknowledged. */
+    /**
+     * Commits the entry that declares the node lost, and returns the frames that it has not acknowledged to their
+     * senders.
+     */
     void declareLost(Node node) throws Exception {
         Node other = nodes.stream()
                 .filter(candidate -> !candidate.dead && !candidate.cutOff)
@@ -223,7 +229,7 @@ final class TestCluster implements AutoCloseable {
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
         private final MemberRecord member;
-        /** What the operator was told of those who were refused. */
+        /** The refused logins that were reported to the operator. */
         final List<String> refusals = new CopyOnWriteArrayList<>();
 
         final List<EventLoop> lanes = List.of(busLoops.next(), busLoops.next());
@@ -236,24 +242,27 @@ final class TestCluster implements AutoCloseable {
         private volatile Consumer<Returned> taker = back -> {};
         private final List<Returned> unacknowledged = new CopyOnWriteArrayList<>();
         volatile boolean dead;
-        /** Whether others say no more that they had what it sends. */
+        /** Whether barriers on this node never complete, as if its peers had stopped acknowledging frames. */
         volatile boolean unheard;
 
-        /** Whether its heir confirms nothing. */
+        /** Whether this node's standby has stopped acknowledging replication frames. */
         volatile boolean unconfirmed;
-        /** Whether it hears no more that others had what it sends. */
+        /**
+         * Whether this node keeps delivered frames as unacknowledged, so that they are returned if their destination is
+         * lost.
+         */
         volatile boolean remembers;
-        /** What it sends and nobody gets. */
+        /** Selects the outgoing frames that are silently dropped. */
         volatile Predicate<ByteBuf> swallows = frame -> false;
 
-        /** For how long the others have not heard it. */
+        /** How long the other nodes have received nothing from this one. */
         volatile Duration silence = Duration.ZERO;
 
         volatile boolean cutOff;
         volatile boolean congested;
         volatile boolean serving = true;
         volatile boolean leads;
-        /** How often it has asked others, or begun to answer them. */
+        /** How often this node has sent an RPC or registered an RPC handler. */
         final AtomicInteger questions = new AtomicInteger();
 
         private Node(int index, SessionLimits limits) throws Exception {
@@ -314,7 +323,7 @@ final class TestCluster implements AutoCloseable {
             servingListeners.forEach(listener -> listener.accept(now));
         }
 
-        /** It has a majority again, and was not declared lost meanwhile. */
+        /** Starts a new epoch, as a node does that regains its quorum without having been declared lost. */
         void beginAnew() throws Exception {
             up();
             serve(true);
@@ -343,7 +352,7 @@ final class TestCluster implements AutoCloseable {
             }
         }
 
-        /** While it is jammed, what other nodes send to this one is under way; afterwards it arrives in order. */
+        /** Holds back the frames that other nodes send to this one, or releases them in order. */
         void jammed(boolean now) {
             synchronized (jam) {
                 jammed = now;
@@ -372,7 +381,7 @@ final class TestCluster implements AutoCloseable {
             }
         }
 
-        /** What it has sent to that node and not heard to have arrived comes back to it. */
+        /** Returns the unacknowledged frames that this node has sent to the lost node. */
         void giveBack(NodeId lost) {
             for (Returned back : unacknowledged) {
                 if (back.node().equals(lost) && unacknowledged.remove(back)) {
@@ -387,7 +396,7 @@ final class TestCluster implements AutoCloseable {
             taker = to == null ? back -> {} : to;
         }
 
-        /** Comes back at once when this node serves, which is not asked here. */
+        /** Keeps the frame until the test has it returned, regardless of whether this node is serving. */
         @Override
         public boolean keep(ByteBuf frame) {
             unacknowledged.add(new Returned(id, frame, timers.now(), directory.position()));

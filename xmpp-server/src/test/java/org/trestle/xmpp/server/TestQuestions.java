@@ -9,10 +9,10 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Questions;
 
 /**
- * Questions between the nodes of a {@link TestCluster}.
+ * RPCs between the nodes of a {@link TestCluster}.
  *
- * @param others what another node answers, by subject; null when it cannot be reached
- * @param own what this one answers
+ * @param others returns another node's handlers by subject, or null if it is unreachable
+ * @param own this node's handlers
  */
 record TestQuestions(
         Function<NodeId, @Nullable Map<String, Function<byte[], CompletionStage<byte[]>>>> others,

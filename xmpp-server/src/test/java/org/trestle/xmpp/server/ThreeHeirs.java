@@ -11,9 +11,9 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.ResumeResult;
 
-/** Three nodes, each the heir of the one before; alice is with the first one, and bob with the second. */
+/** Three nodes, each the standby of the previous one. Alice is connected to the first, and Bob to the second. */
 abstract class ThreeHeirs {
-    /** Nobody is asked whether he lives. */
+    /** Limits under which idle peers are never pinged. */
     private static final SessionLimits QUIET = new SessionLimits(
             50,
             1_000,

@@ -15,9 +15,9 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.web.XmppBosh;
 import org.trestle.node.web.XmppWebSocket;
 
-/** Two whole servers that clients reach by HTTP, too. */
+/** Two complete servers that also accept clients over HTTP. */
 abstract class WebServers extends RealServers {
-    /** Of one address that has not logged in. */
+    /** The limit of unauthenticated connections per address. */
     static final int STRANGERS = 3;
 
     static final int UNAUTHENTICATED = 16 * 1024;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.net.Admission;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Whole servers with clients on WebSockets beside those on TCP connections. */
+/** Tests complete servers with both WebSocket and TCP clients. */
 final class WebSocketTest extends WebServers {
     private static String message(String to, String body) {
         return "<message xmlns='jabber:client' to='" + to + "' type='chat'><body>" + body + "</body></message>";
@@ -84,7 +84,7 @@ final class WebSocketTest extends WebServers {
             words.say("<open a='" + "x".repeat(UNAUTHENTICATED) + "'/>")
                     .until("<stream:error.*<policy-violation .*" + UNAUTHENTICATED + " bytes.*");
             none.say("<open a='" + "x".repeat(2 * UNAUTHENTICATED) + "'/>");
-            // The code may be lost with what was not read.
+            // The close code may be lost together with the unread data.
             assertTrue(Set.of(1006, 1009).contains(none.closed()));
         }
     }

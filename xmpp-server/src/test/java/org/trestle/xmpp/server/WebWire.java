@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The other end of a WebSocket, with a person at it who types elements and reads what comes. */
+/** A minimal WebSocket client with which a test sends raw elements and matches the responses. */
 final class WebWire implements AutoCloseable {
     static final String OPEN = "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='trestle.test' version='1.0'/>";
 
@@ -27,7 +27,7 @@ final class WebWire implements AutoCloseable {
         this(port, "room=balcony");
     }
 
-    /** {@code query}: what the URL says behind the question mark. */
+    /** @param query the query string of the URL */
     WebWire(int port, String query) throws Exception {
         socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
@@ -62,7 +62,7 @@ final class WebWire implements AutoCloseable {
         }
     }
 
-    /** Before a resource is bound. */
+    /** Returns a client that has authenticated but not bound a resource. */
     static WebWire authenticated(int port, String account) throws Exception {
         WebWire wire = new WebWire(port);
         wire.say(OPEN).until("<stream:features.*</stream:features>");
@@ -84,7 +84,7 @@ final class WebWire implements AutoCloseable {
         return this;
     }
 
-    /** Reads frames until one is what the pattern says, from its beginning to its end. */
+    /** Reads frames until one matches the pattern in full. */
     Matcher until(String pattern) throws Exception {
         Pattern expected = Pattern.compile(pattern, Pattern.DOTALL);
         StringBuilder others = new StringBuilder();
@@ -101,12 +101,12 @@ final class WebWire implements AutoCloseable {
         }
     }
 
-    /** With which code the WebSocket was closed. */
+    /** Waits for the WebSocket to close and returns its close code. */
     int closed() throws Exception {
         return closed.get(90, TimeUnit.SECONDS);
     }
 
-    /** Breaks the connection without a word. */
+    /** Aborts the connection without a close frame. */
     void breaks() {
         socket.abort();
     }

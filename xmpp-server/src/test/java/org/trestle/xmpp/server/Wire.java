@@ -12,7 +12,7 @@ import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The other end of a TCP connection, with a person at it who types XML and reads what comes. */
+/** A minimal TCP client with which a test sends raw XML and matches the responses. */
 final class Wire implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
@@ -33,17 +33,17 @@ final class Wire implements AutoCloseable {
         return wire;
     }
 
-    /** Before a resource is bound. */
+    /** Returns a client that has authenticated but not bound a resource. */
     static Wire authenticated(InetSocketAddress address, String account) throws IOException {
         return authenticated(address, account, "");
     }
 
-    /** Likewise, where the last features have what this pattern says. */
+    /** Authenticates, and expects the final stream features to match this pattern. */
     static Wire authenticated(InetSocketAddress address, String account, String feature) throws IOException {
         return authenticated(address, "trestle.test", account, feature);
     }
 
-    /** With an account of another domain. */
+    /** Authenticates with an account of the given domain. */
     static Wire authenticated(InetSocketAddress address, String domain, String account, String feature)
             throws IOException {
         Wire wire = new Wire(address);
@@ -55,7 +55,7 @@ final class Wire implements AutoCloseable {
         return wire;
     }
 
-    /** The element with which an account authenticates. */
+    /** Returns the SASL PLAIN element for an account. */
     static String auth(String account) {
         byte[] plain = ("\0" + account + "\0secret").getBytes(StandardCharsets.UTF_8);
         return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>"
@@ -75,7 +75,7 @@ final class Wire implements AutoCloseable {
         return this;
     }
 
-    /** Reads until the pattern has come, and leaves what comes after it. */
+    /** Reads until the pattern matches, and keeps the rest for the next call. */
     Matcher until(String pattern) throws IOException {
         Pattern expected = Pattern.compile(pattern, Pattern.DOTALL);
         byte[] bytes = new byte[8192];
@@ -103,7 +103,7 @@ final class Wire implements AutoCloseable {
         return unread + new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** Breaks the connection without a word. */
+    /** Resets the connection without ending the stream. */
     void breaks() throws IOException {
         socket.setSoLinger(true, 0);
         socket.close();

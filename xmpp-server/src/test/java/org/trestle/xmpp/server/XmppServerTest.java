@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Change;
 
-/** Two whole servers with clients and components on TCP connections. */
+/** Tests two complete servers with clients and components on TCP connections. */
 final class XmppServerTest extends RealServers {
     @Test
     void aPortIsCountedOnAllOfItsAddresses() throws Exception {
@@ -75,7 +75,7 @@ final class XmppServerTest extends RealServers {
         }
     }
 
-    /** RFC 6120 10.1, all in one write. */
+    /** RFC 6120 10.1 requires in-order processing, even if the stanzas arrive in one write. */
     @Test
     void whatIsSaidBehindAChangeOfOnesAccountGoesByIt() throws Exception {
         try (Wire alice = Wire.client(clients(0), "alice", "a")) {

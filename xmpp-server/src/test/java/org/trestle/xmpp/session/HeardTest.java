@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class HeardTest {
 
-    /** Numbers come in any order within the window, and begin again at zero. */
+    /** Numbers may arrive in any order within the window, and wrap around. */
     @Test
     void eachNumberIsNewOnce() {
         Random random = new Random(7);

@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 
-/** Every version reads and writes these very bytes. */
+/** Pins the stored format, which every release must read and write. */
 final class OfflineMessageTest {
     private static final Instant THEN = Instant.ofEpochMilli(0x0102030405L);
 

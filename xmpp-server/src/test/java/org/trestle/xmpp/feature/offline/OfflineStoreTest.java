@@ -22,7 +22,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 
-/** Who sends learns whether the receiver's share is full, or the server, or whether it is worth to try again. */
+/** The sender learns whether the recipient's quota is full, the server is full, or a retry may succeed. */
 final class OfflineStoreTest {
     private static final int SIZE = 1_000;
 

@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 
-/** Every version reads and writes these very bytes. */
+/** Pins the stored format, which every release must read and write. */
 final class RosterCodecTest {
     private static final Said HELLO = new Said("i", "de", Payload.of(new byte[] {'<', 'x', '/', '>'}));
     private static final String BYTES =
@@ -39,7 +39,7 @@ final class RosterCodecTest {
         String first = BYTES.substring(0, BYTES.length() - 2 * 14);
         for (int cut = 0; cut < BYTES.length(); cut += 2) {
             String damaged = BYTES.substring(0, cut);
-            if (damaged.equals(first)) { // without ids and languages, as rows of the first version are
+            if (damaged.equals(first)) { // Rows of the first version end here, without IDs and languages.
                 assertEquals(2, read(damaged).contacts().size());
             } else {
                 assertThrows(IllegalArgumentException.class, () -> read(damaged), damaged);

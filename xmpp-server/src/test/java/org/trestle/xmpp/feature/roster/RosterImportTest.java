@@ -51,7 +51,7 @@ final class RosterImportTest {
         assertEquals(after, rosters.of(ALICE).version(), "a file that is imported again changes nothing");
     }
 
-    /** Nobody is subscribed to somebody who does not have him. */
+    /** A contact that is left out is left out in both directions. */
     @Test
     void whoWouldHaveTooManyIsNobodysContact() throws Exception {
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
@@ -66,7 +66,7 @@ final class RosterImportTest {
         assertEquals(Map.of(BOB, Set.of(CAROL), CAROL, Set.of(BOB)), wanted);
     }
 
-    /** Two who are too many for each other: without the first, the second has room. */
+    /** Two accounts exceed the limit only together. Leaving out the first makes room for the second. */
     @Test
     void oneThatIsLeftOutMakesRoom() {
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();

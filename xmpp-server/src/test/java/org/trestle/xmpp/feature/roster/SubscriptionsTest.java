@@ -28,7 +28,7 @@ final class SubscriptionsTest {
         return Contact.unknown(JULIET).listed("Juliet", List.of("Capulets")).with(state);
     }
 
-    /** A.2: what the account's client sends. */
+    /** A.2: outbound stanzas from the account's client. */
     @ParameterizedTest(name = "{0} in {1}: routed {2}, then {3}")
     @CsvSource({
         "SUBSCRIBE, NONE, true, NONE_PENDING_OUT",
@@ -76,7 +76,7 @@ final class SubscriptionsTest {
         assertEquals("Juliet", step.contact().name());
     }
 
-    /** A.3: what comes from the contact. */
+    /** A.3: inbound stanzas from the contact. */
     @ParameterizedTest(name = "{0} in {1}: delivered {2}, then {3}")
     @CsvSource({
         "SUBSCRIBE, NONE, true, NONE_PENDING_IN",
