@@ -201,7 +201,7 @@ public final class JitsiCommands implements Capability {
                 .append(setup.rooms())
                 .append(", videobridges join ")
                 .append(setup.brewery())
-                .append(".\nSee docs/jitsi.md for the configuration of the web client, Jicofo and the "
+                .append(".\nSee docs/how-to/jitsi.md for the configuration of the web client, Jicofo and the "
                         + "videobridges;")
                 .append(" check the result with \"xmpp jitsi status\"\n")
                 .toString();
