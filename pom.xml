@@ -50,7 +50,7 @@
     <netty.version>4.2.18.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <precis.version>1.1.0</precis.version>
-    <!-- As Micrometer wants it. -->
+    <!-- The version that Micrometer requires. -->
     <prometheus.version>1.7.0</prometheus.version>
     <scram.version>3.2</scram.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -60,7 +60,7 @@
     <assembly.plugin.version>3.8.0</assembly.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <enforcer.plugin.version>3.7.0</enforcer.plugin.version>
-    <!-- The newest whose native parts are whole; netty-bom names the same. -->
+    <!-- The newest version with complete native libraries; netty-bom specifies the same one. -->
     <tcnative.version>2.0.84.Final</tcnative.version>
     <palantir.version>2.103.0</palantir.version>
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
@@ -69,7 +69,7 @@
     <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
-    <!-- Atomix' serializer reflects into these two packages; the distribution says the same in its manifest. -->
+    <!-- The Atomix serializer uses reflection on these two packages. The distribution opens them too. -->
     <trestle.opens>--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</trestle.opens>
   </properties>
 
@@ -250,7 +250,7 @@
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
         <exclusions>
-          <!-- The binary format, which nobody asks for by default: two megabytes. The text format comes below. -->
+          <!-- The binary format takes 2 MB and is not requested by default. The text format is added below. -->
           <exclusion>
             <groupId>io.prometheus</groupId>
             <artifactId>prometheus-metrics-exposition-formats</artifactId>
@@ -294,7 +294,7 @@
         <artifactId>jline-reader</artifactId>
         <version>${jline.version}</version>
         <exclusions>
-          <!-- For the machine's own terminal; ours are at the other end of a connection. -->
+          <!-- Needed only for local terminals; the console's terminals are remote. -->
           <exclusion>
             <groupId>org.jline</groupId>
             <artifactId>jline-native</artifactId>
@@ -381,7 +381,7 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- What programs say with the option version, and clients are told (XEP-0092). -->
+                <!-- Provides the version that the programs print and that clients can query (XEP-0092). -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
@@ -414,7 +414,7 @@
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:cast,deprecation,divzero,empty,fallthrough,finally,overrides,rawtypes,removal,static,unchecked,varargs</arg>
             <arg>-Werror</arg>
-            <!-- Otherwise each start of a program makes classes for each place where texts are joined. -->
+            <!-- Otherwise the JVM generates classes for each string concatenation at every start. -->
             <arg>-XDstringConcat=inline</arg>
             <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:ArrayRecordComponent:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringConcatToTextBlock:OFF -Xep:AddressSelection:OFF -Xep:DefaultLocale:WARN</arg>
           </compilerArgs>
@@ -517,7 +517,7 @@
               <excludedGroups>ipv6</excludedGroups>
             </configuration>
           </execution>
-          <!-- With preferIPv4Stack a JVM cannot open a socket of IPv6: tests that do have the tag ipv6, in these classes. -->
+          <!-- A JVM with preferIPv4Stack cannot open IPv6 sockets, so tests tagged ipv6 run separately. -->
           <execution>
             <id>ipv6</id>
             <goals>
@@ -532,7 +532,7 @@
               <argLine>${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=false</argLine>
             </configuration>
           </execution>
-          <!-- Jazzer instruments every class of its JVM, which makes other tests slow: it has a JVM of its own. -->
+          <!-- Jazzer instruments every class of its JVM, which slows other tests, so it runs in a separate JVM. -->
           <execution>
             <id>fuzz-corpus</id>
             <goals>

@@ -73,7 +73,7 @@
 
   <build>
     <plugins>
-      <!-- Elections take their time, and leave the processors idle: two classes at once, each in a network of its own. -->
+      <!-- These tests mostly wait for elections, so two classes run in parallel, each in its own network. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

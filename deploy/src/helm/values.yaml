@@ -1,31 +1,31 @@
-# The XMPP domain; it has to be named.
+# The XMPP domain. Required.
 domain: ""
 
-# Where the image was uploaded to (docs/how-to/install.md).
+# The reference of the image in your registry (see docs/how-to/install.md). Required.
 image: ""
 
-# Three or five. Nodes beyond those that a cluster begins with join it.
+# The number of nodes: 3 or 5. If you raise it later, the new nodes join the existing cluster.
 nodes: 3
 
-# A Secret of type kubernetes.io/tls with the certificate that clients see; all pods have it, and know each other by it. "": the chart
-# makes a self-signed one, once.
+# The name of a Secret of type kubernetes.io/tls with the certificate that clients see. The pods also use it to authenticate each
+# other. If empty, the chart generates a self-signed certificate at installation.
 certificate: ""
 
 storage:
   size: 2Gi
-  # "": the cluster's default.
+  # The storage class. If empty, the default class of the Kubernetes cluster is used.
   class: ""
 
-# What a node may take. Java gets half of the memory as its heap.
+# The memory (request and limit) and CPU (request) of each node. The Java heap is half of the memory.
 memory: 1Gi
 cpu: 500m
 
-# Whether pods use the network of their machines, one pod on each: calls through the TURN relays need it, unless pods have addresses
-# that callers can reach.
+# Whether pods use the host network, with at most one pod per host. Calls through the TURN relays require this, unless callers can
+# reach the pod addresses.
 hostNetwork: false
 
-# How clients and call bridges come in: ClusterIP, NodePort or LoadBalancer.
+# The type of the Service for clients and call bridges: ClusterIP, NodePort or LoadBalancer.
 service: ClusterIP
 
-# More of each node's configuration, as in reference.conf.
+# Additional configuration for every node, in the format of reference.conf.
 configuration: ""

@@ -7,7 +7,7 @@ metadata:
   name: {{ include "trestle.certificate" . }}
   labels: {{- include "trestle.labels" . | nindent 4 }}
   annotations:
-    # Made once: an upgrade keeps it.
+    # Generated once at installation and kept across upgrades.
     helm.sh/hook: pre-install
 type: kubernetes.io/tls
 data:

@@ -15,7 +15,7 @@ data:
 {{- with .Values.configuration }}
 {{ . | indent 4 }}
 {{- end }}
-  # Not in the StatefulSet, where another number of them would restart all.
+  # The list is not in the StatefulSet, where a change in the number of nodes would restart all pods.
   pods: |
 {{- range until (int .Values.nodes) }}
     {{ $.Release.Name }}-{{ . }}.{{ $.Release.Name }}-nodes.{{ $.Release.Namespace }}.svc

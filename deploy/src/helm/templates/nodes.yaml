@@ -6,7 +6,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.nodes }}
-  # All at once: the first one begins a cluster only when it has heard the others.
+  # Pods start in parallel, because the first one bootstraps a cluster only after it has reached the others.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "trestle.labels" . | nindent 6 }}
@@ -14,7 +14,7 @@ spec:
     metadata:
       labels: {{- include "trestle.labels" . | nindent 8 }}
     spec:
-      # The time that people and calls get to go to other nodes, and some more to stop.
+      # Allows time to drain sessions and calls to other nodes, and then to shut down.
       terminationGracePeriodSeconds: 120
       {{- if .Values.hostNetwork }}
       hostNetwork: true
@@ -41,7 +41,7 @@ spec:
         runAsUser: 5222
         runAsGroup: 5222
         fsGroup: 5222
-        # Otherwise each start opens the node's keys to its group.
+        # Otherwise every start makes the node's keys readable by the group.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
@@ -51,7 +51,7 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            # A pod comes back with another address, and Java would remember the old one for 30 s.
+            # A restarted pod has a new address, and by default Java caches the old one for 30 s.
             - {name: TRESTLE_JAVA_OPTS, value: "-XX:MaxRAMPercentage=50 -Dsun.net.inetaddr.ttl=2"}
           ports:
             - {name: client, containerPort: 5222}
@@ -68,7 +68,7 @@ spec:
             periodSeconds: 20
             failureThreshold: 6
           {{- if gt (int .Values.nodes) 1 }}
-          # A node that is alone has nobody to hand over to.
+          # A single node is not drained, because no other node can take over.
           lifecycle:
             preStop: {exec: {command: [trestle, node, drain, --wait, 60s]}}
           {{- end }}
@@ -103,7 +103,7 @@ spec:
           requests:
             storage: {{ .Values.storage.size }}
 ---
-# Machines are emptied one after the other.
+# Kubernetes may evict only one pod at a time when it drains hosts.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

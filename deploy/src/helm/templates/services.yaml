@@ -1,4 +1,4 @@
-# The names of the pods. Nodes that do not serve yet need them most.
+# Provides the DNS names of the pods, including pods that are not ready: they need the names to form the cluster.
 apiVersion: v1
 kind: Service
 metadata:

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the sample bridges are told: {@code --name value} pairs.
+ * The command line of the sample bridges, as {@code --name value} pairs.
  *
- * @param values by name, without the dashes
+ * @param values the values by option name, without the dashes
  */
 record Arguments(Map<String, String> values) {
 
@@ -40,7 +40,7 @@ record Arguments(Map<String, String> values) {
         return Long.parseLong(values.getOrDefault(name, Long.toString(fallback)));
     }
 
-    /** Component ports, such as 127.0.0.1:5223,127.0.0.2:5223. */
+    /** Returns the addresses of the component ports, such as 127.0.0.1:5223,127.0.0.2:5223. */
     List<InetSocketAddress> nodes() {
         return addresses("nodes");
     }
@@ -54,7 +54,7 @@ record Arguments(Map<String, String> values) {
         return nodes;
     }
 
-    /** Data directories, in the order of the nodes. */
+    /** Returns the data directories, in the order of the nodes. */
     List<Path> directories() {
         List<Path> directories = new ArrayList<>();
         for (String each : need("directories").split(",", -1)) {
@@ -63,12 +63,15 @@ record Arguments(Map<String, String> values) {
         return directories;
     }
 
-    /** The secrets of the bridges named. */
+    /** Returns the secrets of the bridges listed in {@code --bridges}. */
     Map<String, String> secrets() throws IOException {
         return secrets("bridges");
     }
 
-    /** The secrets of those that this argument names, from a file of one "name secret" a line. */
+    /**
+     * Returns the secrets of the names listed in the given option. The credentials file has one "name secret" pair per
+     * line.
+     */
     Map<String, String> secrets(String who) throws IOException {
         Map<String, String> all = new HashMap<>();
         for (String line : Files.readAllLines(Path.of(need("credentials")))) {

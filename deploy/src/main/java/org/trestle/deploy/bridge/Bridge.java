@@ -10,15 +10,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small call bridge: a component (XEP-0114) that stays connected to one of several nodes, or to more than one at a time: the newest
- * connection gets what is sent to it, the others stand by. With more than one it loses nothing with a node: see {@link Outbox} and
- * {@link Repeats}.
+ * A minimal call bridge: a component (XEP-0114) that stays connected to one or more nodes. The newest connection
+ * receives the stanzas addressed to the bridge, and the others stand by. With more than one connection, a node failure
+ * loses no stanza; see {@link Outbox} and {@link Repeats}.
  */
 final class Bridge {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    /** What a bridge tells; called on the threads of its connections. */
+    /** Receives the events of a bridge, on the threads of its connections. */
     interface Listener {
         void connected(Bridge bridge, InetSocketAddress node);
 
@@ -26,7 +26,7 @@ final class Bridge {
 
         void message(Bridge bridge, String from, String body);
 
-        /** One of ours came back as an error. */
+        /** Called when a message that the bridge sent is returned as an error. */
         void returned(Bridge bridge, String to, String id);
     }
 
@@ -42,8 +42,8 @@ final class Bridge {
 
     /**
      * @param jid the component's domain, such as cb1.trestle.test
-     * @param nodes where to connect, in order of preference
-     * @param connections how many at a time, each to another node
+     * @param nodes the nodes to connect to, in order of preference
+     * @param connections the number of simultaneous connections, each to a different node
      */
     Bridge(
             String jid,
@@ -66,19 +66,19 @@ final class Bridge {
         return jid;
     }
 
-    /** How many nodes it knows. */
+    /** Returns the number of configured nodes. */
     int nodes() {
         return nodes.size();
     }
 
-    /** The node over which it speaks, or null. */
+    /** Returns the node through which the bridge sends, or null if it is disconnected. */
     @Nullable
     InetSocketAddress node() {
         BridgeLine line = line();
         return line == null ? null : line.node();
     }
 
-    /** Whether all its connections are there. */
+    /** Returns whether all connections are established. */
     boolean isComplete() {
         return lines.stream().allMatch(line -> line.node() != null);
     }
@@ -91,7 +91,10 @@ final class Bridge {
         lines.forEach(BridgeLine::close);
     }
 
-    /** Where a connection goes: to the node after its last one to which no other connection goes. */
+    /**
+     * Selects the node for a connection's next attempt: the first one after its previous target that no other
+     * connection uses.
+     */
     InetSocketAddress next(BridgeLine line) {
         choosing.lock();
         try {
@@ -129,19 +132,19 @@ final class Bridge {
         }
     }
 
-    /** How many stanzas it has sent again. */
+    /** Returns the number of resent stanzas. */
     long sentAgain() {
         return outbox.again();
     }
 
-    /** How many it was sent again, and has left out. */
+    /** Returns the number of received duplicates that were dropped. */
     long leftOut() {
         return repeats.count();
     }
 
     /**
-     * When another connection becomes the active one, the last stanzas for the former one may still be unread: who wants to keep the order
-     * reads these first.
+     * Waits until older connections have no unread input. When the active connection changes, the last stanzas on the
+     * previous one must be handled first to preserve the order.
      */
     void awaitOlder(BridgeLine line) {
         long end = System.nanoTime() + PATIENCE_NANOS;
@@ -152,7 +155,7 @@ final class Bridge {
         }
     }
 
-    /** Takes a stanza; what is to be answered is given back. */
+    /** Handles a received stanza and returns the stanzas to send in response. */
     List<String> take(String name, Received stanza) {
         String from = stanza.attribute("from");
         String id = stanza.attribute("id");
@@ -193,7 +196,7 @@ final class Bridge {
                 .answer();
     }
 
-    /** Sends a message; false when it cannot. */
+    /** Sends a message. Returns false if it cannot be sent. */
     boolean send(String to, String id, String body) {
         return say("<message from='" + jid + "' to='" + to + "' id='" + id + "'><body>" + body + "</body></message>");
     }
@@ -211,7 +214,7 @@ final class Bridge {
         return line == null ? null : line.connection();
     }
 
-    /** The connection over which it speaks, as long as it is there; then another one. */
+    /** Returns the connection used for sending. Another one is chosen only when the current one is lost. */
     private @Nullable BridgeLine line() {
         BridgeLine last = speaking;
         if (last.node() != null) {

@@ -19,7 +19,7 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a {@link Bridge} to one of several nodes; it goes to the next one when it loses its node. */
+/** One connection of a {@link Bridge}. It reconnects to the next node when it loses its current one. */
 final class BridgeLine {
     private static final int CONNECT_MILLIS = 1000;
     private static final int SILENCE_MILLIS = 5000;
@@ -44,13 +44,13 @@ final class BridgeLine {
         this.timer = timer;
     }
 
-    /** The node it is connected to, or null. */
+    /** Returns the connected node, or null. */
     @Nullable
     InetSocketAddress node() {
         return node;
     }
 
-    /** The node that it is connected to, or tries; null before the first. */
+    /** Returns the node of the current connection or attempt, or null before the first attempt. */
     @Nullable
     InetSocketAddress target() {
         return target;
@@ -60,7 +60,7 @@ final class BridgeLine {
         return node != null && since - other.since < 0;
     }
 
-    /** Whether all that has come is worked off. */
+    /** Returns whether all received input has been handled. */
     boolean isIdle() {
         Socket connection = socket;
         try {
@@ -72,7 +72,7 @@ final class BridgeLine {
         }
     }
 
-    /** Tells when there is nothing to read. */
+    /** Marks the connection as idle while it waits for input. */
     private final class Watched extends FilterInputStream {
         Watched(InputStream in) {
             super(in);
@@ -109,7 +109,7 @@ final class BridgeLine {
         } catch (IOException | XMLStreamException failure) {
             why = words(failure);
         } catch (RuntimeException ours) {
-            // A bridge that cannot do with one stanza is there for the next.
+            // The bridge reconnects, so that one stanza that it cannot handle does not stop it.
             why = "it could not go on: " + ours;
         }
         boolean was = node != null;
@@ -126,7 +126,7 @@ final class BridgeLine {
         }
     }
 
-    /** Without the position in the document, which the parser puts before it. */
+    /** Returns the exception's message without the document position that the parser prepends. */
     private static String words(Exception failure) {
         String message = String.valueOf(failure.getMessage());
         int at = message.lastIndexOf("Message: ");
@@ -169,7 +169,7 @@ final class BridgeLine {
 
     private static void await(XMLStreamReader in, String name) throws XMLStreamException, IOException {
         while (in.next() != XMLStreamConstants.START_ELEMENT) {
-            // the XML declaration and white space
+            // Skip the XML declaration and white space.
         }
         if (in.getLocalName().equals("error")) {
             throw new IOException("the node refused: " + firstChild(in));
@@ -198,7 +198,7 @@ final class BridgeLine {
         bridge.take(name, stanza).forEach(bridge::say);
     }
 
-    /** Null while it is not connected. */
+    /** Returns null while disconnected. */
     Outbox.@Nullable Connection connection() {
         return open;
     }
@@ -237,7 +237,7 @@ final class BridgeLine {
             try {
                 connection.close();
             } catch (IOException alreadyGone) {
-                // nothing is left to close
+                // The socket is already closed.
             }
         }
     }

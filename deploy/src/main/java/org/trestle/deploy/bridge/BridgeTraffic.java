@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Bridges that send each other numbered stanzas at a steady rate. */
+/** A set of bridges that send each other numbered stanzas at a steady rate. */
 public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "traffic");
@@ -27,13 +27,14 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
     private @Nullable ScheduledFuture<?> sending;
 
     /**
-     * @param secrets component domain to secret, in the order of {@code nodes}: the first bridge prefers the first node
+     * @param secrets the secrets by component domain, in the order of {@code nodes}; the first bridge prefers the first
+     *     node
      */
     public BridgeTraffic(Map<String, String> secrets, List<InetSocketAddress> nodes, Consumer<String> journal) {
         this(secrets, nodes, 1, journal);
     }
 
-    /** {@code connections}: how many each bridge has at a time, to different nodes. */
+    /** @param connections the number of simultaneous connections per bridge, each to a different node */
     BridgeTraffic(
             Map<String, String> secrets, List<InetSocketAddress> nodes, int connections, Consumer<String> journal) {
         this.journal = journal;
@@ -59,12 +60,12 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
         bridges.values().forEach(Bridge::start);
     }
 
-    /** Whether all have all their connections. */
+    /** Returns whether every bridge has all its connections. */
     boolean isComplete() {
         return bridges.values().stream().allMatch(Bridge::isComplete);
     }
 
-    /** Each bridge sends one stanza to each other every {@code millis}. */
+    /** Makes each bridge send one stanza to every other bridge every {@code millis}. */
     public void send(long millis) {
         sending = timer.scheduleAtFixedRate(this::sendAll, 0, millis, TimeUnit.MILLISECONDS);
     }

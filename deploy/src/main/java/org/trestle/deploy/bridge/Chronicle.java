@@ -6,14 +6,14 @@ import org.trestle.deploy.history.Event;
 import org.trestle.deploy.history.Event.What;
 import org.trestle.deploy.history.HistoryFile;
 
-/** Writes down what people do and hear, and tells it another one. */
+/** Records client events in a history and forwards them to another listener. */
 final class Chronicle implements Person.Listener {
     private final HistoryFile history;
     private final List<InetSocketAddress> nodes;
     private final String suffix;
     private final Person.Listener next;
 
-    /** {@code suffix}: behind the person's name, when several clients have one. */
+    /** @param suffix appended to the user's name to distinguish several clients of one user */
     Chronicle(HistoryFile history, List<InetSocketAddress> nodes, String suffix, Person.Listener next) {
         this.history = history;
         this.nodes = List.copyOf(nodes);
@@ -34,7 +34,7 @@ final class Chronicle implements Person.Listener {
         return "node" + (nodes.indexOf(node) + 1);
     }
 
-    /** Of a person or room. */
+    /** Returns the local part of a user's or room's JID. */
     private static String name(String jid) {
         return jid.substring(0, Math.max(0, jid.indexOf('@')));
     }

@@ -11,16 +11,19 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Numbered stanzas from one bridge to another, counted at both ends. */
+/** A flow of numbered stanzas from one sender to one receiver, counted at both ends. */
 public final class Exchange {
-    /** Its number, and when it was sent; neither has more digits than fit. */
+    /** Matches the sequence number and the send time. The length limits ensure that both fit in a long. */
     private static final Pattern BODY = Pattern.compile("([0-9]{1,18}) (-?[0-9]{1,18})");
 
     private static final String ID = "s";
 
     private final String from;
     private final String to;
-    /** Numbers of those that have neither arrived nor come back. Some do both, when their node is lost with its answers. */
+    /**
+     * Sequence numbers of the stanzas that were neither delivered nor returned. A stanza can be both, if its node fails
+     * before acknowledging it.
+     */
     private final Set<Long> open = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong sent = new AtomicLong();
@@ -32,7 +35,7 @@ public final class Exchange {
     private volatile long mark = Long.MAX_VALUE;
     private volatile long firstAfterMark;
     private volatile String lastDisorder = "";
-    /** When the newest arrived, going round; written by one bridge's threads. */
+    /** Ring buffer of the latest arrival times, written by the threads of one bridge. */
     private final AtomicLongArray arrivals = new AtomicLongArray(256);
 
     Exchange(String from, String to) {
@@ -48,7 +51,7 @@ public final class Exchange {
         return to;
     }
 
-    /** Sends the next stanza over {@code bridge}; it counts as sent when the bridge has taken it. */
+    /** Sends the next stanza through {@code bridge}. It counts as sent only if the bridge accepts it. */
     void send(Bridge bridge) {
         long number = sent.get() + 1;
         sending(number);
@@ -59,7 +62,7 @@ public final class Exchange {
         }
     }
 
-    /** Somebody who takes every stanza, and brings it out sooner or later. */
+    /** A sender that accepts every stanza and transmits it eventually. */
     interface Sender {
         void send(String id, String body);
     }
@@ -68,7 +71,7 @@ public final class Exchange {
         sendToAll(List.of(this), sender);
     }
 
-    /** One stanza that goes to all of these. */
+    /** Sends one stanza that is expected by all of the given flows. */
     static void sendToAll(List<Exchange> exchanges, Sender sender) {
         long number = 0;
         for (Exchange each : exchanges) {
@@ -82,7 +85,7 @@ public final class Exchange {
         open.add(number);
     }
 
-    /** A stanza with this body arrived; one that is not ours, such as the answer of a robot, does not count. */
+    /** Records the delivery of a stanza. A body of another format, such as an automatic reply, is ignored. */
     void delivered(String body) {
         Matcher ours = BODY.matcher(body);
         if (!ours.matches()) {
@@ -104,7 +107,7 @@ public final class Exchange {
         }
     }
 
-    /** The stanza with this id came back as an error. */
+    /** Records that the stanza with this ID was returned as an error. */
     void returned(String id) {
         if (id.matches(ID + "[0-9]{1,18}")) {
             open.remove(Long.parseLong(id.substring(ID.length())));
@@ -112,19 +115,19 @@ public final class Exchange {
         }
     }
 
-    /** From now on, watch for the first delivery of a stanza sent after {@code nanos}. */
+    /** Starts watching for the first delivery of a stanza sent after {@code nanos}. */
     void mark(long nanos) {
         firstAfterMark = 0;
         mark = nanos;
     }
 
-    /** When the newest stanzas arrived, in no order. */
+    /** Returns the latest arrival times, in no particular order. */
     LongStream arrivals() {
         return IntStream.range(0, (int) Math.min(delivered.get(), arrivals.length()))
                 .mapToLong(arrivals::get);
     }
 
-    /** When the first stanza sent after the mark arrived; 0 when none did yet. */
+    /** Returns the arrival time of the first stanza sent after the mark, or 0 if none has arrived. */
     long firstAfterMark() {
         return firstAfterMark;
     }
@@ -141,29 +144,29 @@ public final class Exchange {
         return returned.get();
     }
 
-    /** How long the slowest one was on its way. */
+    /** Returns the highest latency. */
     public long longestMillis() {
         return longest.get() / 1_000_000;
     }
 
-    /** How many have neither arrived nor come back. */
+    /** Returns the number of stanzas that were neither delivered nor returned. */
     public long lost() {
         return open.size();
     }
 
-    /** Which ones these are, for who looks for the reason. */
+    /** Lists the sequence numbers of the lost stanzas, for diagnosis. */
     String lostNumbers() {
         return from + " to " + to + ": " + new TreeSet<>(open);
     }
 
-    /** What came last when a later one had arrived, or came twice. */
+    /** Describes the last stanza that was duplicated or arrived out of order. */
     String lastDisorder() {
         return from + " to " + to + ": " + lastDisorder;
     }
 
-    /** Of several. */
+    /** The totals of several flows. */
     record Sum(long sent, long delivered, long returned, long lost, long disordered) {
-        /** Something was sent, and all of it has arrived, once and in order. */
+        /** Returns whether at least one stanza was sent, and all were delivered exactly once and in order. */
         boolean isWhole() {
             return sent > 0 && delivered == sent && returned + lost + disordered == 0;
         }

@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills the leader, or another node, with SIGKILL while bridges exchange stanzas and people talk, in a room too, and prints the
- * timeline.
+ * Kills the leader or another node with SIGKILL and prints a timeline. Meanwhile, bridges exchange stanzas and users
+ * send direct and room messages.
  */
 final class Failover {
     private static final long PATIENCE = TimeUnit.SECONDS.toNanos(30);
     private static final long EVERY_MILLIS = 20;
-    /** Of each bridge: one is active, and one stands by on another node. */
+    /** Connections per bridge: one is active, and one stands by on another node. */
     private static final int CONNECTIONS = 2;
 
     private final Arguments arguments;
@@ -37,7 +37,7 @@ final class Failover {
     /** A line of the timeline. */
     private record Event(long millis, String text) {}
 
-    /** True when every bridge exchanged stanzas again, and nothing was lost. */
+    /** Returns true if all bridges resumed their exchange and nothing was lost. */
     boolean run() throws IOException, InterruptedException {
         try (BridgeTraffic traffic =
                         new BridgeTraffic(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
@@ -52,7 +52,7 @@ final class Failover {
                 System.out.println("FAILURE: not everybody can log in; is the cluster up?");
                 return false;
             }
-            pause(500); // until all are in the room
+            pause(500); // Wait until all users have joined the room.
             people.begin();
             people.send(EVERY_MILLIS);
             traffic.send(EVERY_MILLIS);

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that says of itself that it leads.
+ * A node that reports itself as the leader.
  *
  * @param directory the node's data directory
  */
@@ -15,7 +15,7 @@ record Leader(Path directory, String node, long term) {
     private static final Pattern STATE = Pattern.compile("\"state\"\\s*:\\s*\"LEADER\"");
     private static final Pattern TERM = Pattern.compile("\"term\"\\s*:\\s*(\\d+)");
 
-    /** The leader in that data directory, or null when the node there does not lead, or does not run. */
+    /** Queries the node with this data directory. Returns null if it is not the leader or is not running. */
     static @Nullable Leader ask(Path directory) {
         String answer;
         try {

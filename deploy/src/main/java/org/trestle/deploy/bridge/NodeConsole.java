@@ -11,16 +11,16 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** Types console commands over a node's socket, as the programs do, without the cost of a program for each. */
+/** Runs console commands directly over a node's socket, which avoids starting a process for each command. */
 final class NodeConsole {
     private static final int LIMIT = 16 << 20;
 
     private NodeConsole() {}
 
-    /** What a command said, and whether it ended with 0. */
+    /** The output of a command, and whether its exit status was 0. */
     record Answer(boolean success, String text) {}
 
-    /** Fails when no node answers in that data directory. */
+    /** Runs a command. Throws if no node with this data directory answers. */
     static Answer ask(Path directory, String... words) throws IOException {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));

@@ -8,14 +8,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bridge has sent, until a node says that it is safe: when the connection is lost before, it goes out again over the next one, with
- * the numbers that it had ({@code urn:trestle:sequence:0}). Any thread.
+ * Holds the stanzas that a bridge has sent until a node acknowledges them. If the connection is lost first, they are
+ * resent on the next connection with their original sequence numbers ({@code urn:trestle:sequence:0}). Thread-safe.
  */
 final class Outbox {
     private static final String ID = "sequence-";
     private static final int MOST = 10_000;
 
-    /** One connection; equal to no later one. */
+    /** One established connection. It is never equal to a later one. */
     interface Connection {
         boolean write(String text);
     }
@@ -29,12 +29,12 @@ final class Outbox {
     private long again;
     private boolean asked;
 
-    /** {@code present}: the connection over which the bridge speaks, or null. */
+    /** @param present supplies the connection through which the bridge currently sends, or null */
     Outbox(Supplier<@Nullable Connection> present) {
         this.present = present;
     }
 
-    /** False when too much is unconfirmed: it is not sent. */
+    /** Sends a stanza. Returns false without sending it if too many stanzas are unacknowledged. */
     boolean send(String stanza) {
         lock.lock();
         try {
@@ -51,7 +51,7 @@ final class Outbox {
         }
     }
 
-    /** Goes on with the present connection, if that is another one. */
+    /** Switches to the current connection if it has changed, and resends the unacknowledged stanzas. */
     void follow() {
         lock.lock();
         try {
@@ -67,7 +67,7 @@ final class Outbox {
         }
     }
 
-    /** The server has answered the request with this id. */
+    /** Handles the server's answer to the acknowledgement request with this ID. */
     void answered(String id) {
         if (!id.matches(ID + "[0-9]{1,18}")) {
             return;
@@ -103,7 +103,7 @@ final class Outbox {
         }
     }
 
-    /** How many were sent again. */
+    /** Returns the number of resent stanzas. */
     long again() {
         lock.lock();
         try {

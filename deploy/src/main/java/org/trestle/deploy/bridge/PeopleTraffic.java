@@ -23,7 +23,7 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryFile;
 
-/** People who send each other numbered messages, and all of them in one room. */
+/** A set of users who send numbered messages to each other and to a shared room. */
 public final class PeopleTraffic implements Person.Listener, AutoCloseable {
     private static final long PING_MILLIS = 1_000;
 
@@ -46,15 +46,15 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
     private @Nullable ScheduledFuture<?> sending;
 
     /**
-     * @param passwords account to password, in the order of {@code nodes}: the first person prefers the first node
-     * @param room its address
+     * @param passwords the passwords by account, in the order of {@code nodes}; the first user prefers the first node
+     * @param room the room's JID
      */
     public PeopleTraffic(
             Map<String, String> passwords, String room, List<InetSocketAddress> nodes, Consumer<String> journal) {
         this(passwords, room, nodes, journal, null);
     }
 
-    /** {@code history}: gets a line for all that they do and hear. */
+    /** @param history records every event of the clients, unless it is null */
     public PeopleTraffic(
             Map<String, String> passwords,
             String room,
@@ -86,7 +86,7 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
         }
     }
 
-    /** The nodes of a quickstart have certificates of their own making. */
+    /** Returns a factory that trusts every certificate, because quickstart nodes use self-signed ones. */
     static SSLSocketFactory trusting() {
         X509TrustManager everybody = new X509TrustManager() {
             @Override
@@ -115,25 +115,27 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
                 () -> people.values().forEach(Person::ping), PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Everybody is connected. */
+    /** Returns whether all users are connected. */
     public boolean isComplete() {
         return people.values().stream().allMatch(person -> person.node() != null);
     }
 
-    /** Each goes back to his own node: after some failures all would be with the same one. */
+    /**
+     * Reconnects each user to its preferred node. Otherwise all users would end up on one node after a few failures.
+     */
     public void goHome() throws IOException {
         for (Person each : people.values()) {
             each.goHome();
         }
     }
 
-    /** Logins and goodbyes count from now on. */
+    /** Resets the counts of new logins and room departures. */
     public void begin() {
         anew.set(0);
         left.set(0);
     }
 
-    /** Each sends one message to each other, and one to the room, every {@code millis}. */
+    /** Makes each user send one message to every other user and one to the room every {@code millis}. */
     public void send(long millis) {
         sending = timer.scheduleAtFixedRate(this::sendAll, 0, millis, TimeUnit.MILLISECONDS);
     }
@@ -193,24 +195,24 @@ public final class PeopleTraffic implements Person.Listener, AutoCloseable {
         return List.copyOf(exchanges.values());
     }
 
-    /** What was said in the room. */
+    /** Returns the flows of room messages. */
     public List<Exchange> inRoom() {
         return inRoom.values().stream().flatMap(List::stream).toList();
     }
 
-    /** What they said to each other. */
+    /** Returns the flows of direct messages. */
     public List<Exchange> direct() {
         List<Exchange> direct = new ArrayList<>(exchanges.values());
         direct.removeAll(inRoom());
         return direct;
     }
 
-    /** How often somebody had to log in anew, because his session was gone. */
+    /** Returns how often a user had to log in again because its session was lost. */
     public int anew() {
         return anew.get();
     }
 
-    /** How often somebody was told that another one had left the room. */
+    /** Returns how often a user was notified that an occupant had left the room. */
     public int left() {
         return left.get();
     }

@@ -23,47 +23,50 @@ import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small client that is in one room, and resumes its session (XEP-0198) with the next node when it loses its own: what a call's
- * participant is to the server.
+ * A minimal client that simulates a call participant. It joins one room and resumes its session (XEP-0198) on the next
+ * node when it loses its connection.
  */
 final class Person {
     private static final int CONNECT_MILLIS = 1_000;
     private static final int SILENCE_MILLIS = 4_000;
     private static final long PAUSE_MILLIS = 50;
-    /** After so many stanzas it asks what the server has. */
+    /** The number of stanzas after which the client requests an acknowledgement. */
     private static final int ASK = 5;
 
     private static final String PING = "ping";
     private static final String MANAGEMENT = "urn:xmpp:sm:3";
 
-    /** What a person tells; called on its own thread, or on that which lets it say something. */
+    /** Receives the events of a client, on the client's thread or on the thread that sends through it. */
     interface Listener {
-        /** {@code resumed}: the session goes on; else it has begun anew, and is in the room again. */
+        /**
+         * @param resumed true if the session was resumed; false if the client has started a new session and rejoined
+         *     the room
+         */
         void connected(Person person, InetSocketAddress node, boolean resumed);
 
         void disconnected(Person person, InetSocketAddress node, String why);
 
-        /** A message is on its way: to the server now, or as soon as there is a connection. */
+        /** Called when a message is sent, or queued until the client is connected. */
         default void said(Person person, String to, String id) {}
 
-        /** The server has taken a message. */
+        /** Called when the server has acknowledged a message. */
         default void acknowledged(Person person, String to, String id) {}
 
         void message(Person person, Received message);
 
         void returned(Person person, String to, String id);
 
-        /** Somebody was said to have left: {@code from} is his name in the room. */
+        /** Called for an unavailable presence. {@code from} is the occupant JID of the user who left. */
         void left(Person person, String from);
 
-        /** Tells the server that it has all that came so far. */
+        /** Called when the client acknowledges everything that it has received so far. */
         default void confirms(Person person) {}
 
         /** The server has answered a ping that was created at {@code askedNanos}. */
         default void answered(Person person, long askedNanos) {}
     }
 
-    /** A stanza that the server may not have; {@code to} and {@code id} are those of a message. */
+    /** An unacknowledged stanza. {@code to} and {@code id} are set only for a message. */
     private record Said(String stanza, @Nullable String to, String id, long nanos) {
         Said(String stanza, @Nullable String to, String id) {
             this(stanza, to, id, System.nanoTime());
@@ -78,7 +81,7 @@ final class Person {
     private final ScheduledExecutorService timer;
     private final Listener listener;
     private final ReentrantLock writing = new ReentrantLock();
-    /** What the server may not have, oldest first; guarded by {@link #writing}, as are the counts. */
+    /** The unacknowledged stanzas, oldest first. {@link #writing} guards the queue and the counters. */
     private final Deque<Said> unacknowledged = new ArrayDeque<>();
 
     private int acknowledged;
@@ -93,7 +96,7 @@ final class Person {
     private volatile long acknowledgedThrough = System.nanoTime();
     private final AtomicInteger next = new AtomicInteger();
 
-    /** {@code room}: its address, or null for none; the person's own name is its name there. */
+    /** @param room the JID of the room to join, or null for none; the user's name is used as the nickname */
     Person(
             String account,
             String password,
@@ -115,7 +118,7 @@ final class Person {
         return account.substring(0, account.indexOf('@'));
     }
 
-    /** Its full Jid. */
+    /** Returns the full JID. */
     String jid() {
         return account + "/call";
     }
@@ -124,7 +127,7 @@ final class Person {
         return account.substring(account.indexOf('@') + 1);
     }
 
-    /** The node it is connected to, or null. */
+    /** Returns the connected node, or null. */
     @Nullable
     InetSocketAddress node() {
         return node;
@@ -145,14 +148,14 @@ final class Person {
                 write(connection, "</stream:stream>");
                 connection.close();
             } catch (IOException gone) {
-                // it has ended already
+                // The connection is already closed.
             } finally {
                 writing.unlock();
             }
         }
     }
 
-    /** Goes on with the node that it prefers, as after a lost connection, unless it is there. */
+    /** Drops the connection and resumes on the preferred node, unless the client is already connected to it. */
     void goHome() throws IOException {
         Socket connection = socket;
         if (connection != null && node != null && !nodes.get(0).equals(node)) {
@@ -221,7 +224,7 @@ final class Person {
                         + " xmlns:stream='http://etherx.jabber.org/streams' to='" + domain() + "'>");
     }
 
-    /** Reads a new document up to the end of this element. */
+    /** Parses a new stream up to the end of the element {@code until}. */
     private static XMLStreamReader header(Socket connection, String until) throws IOException, XMLStreamException {
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
@@ -243,7 +246,7 @@ final class Person {
 
     private static Received next(XMLStreamReader in) throws XMLStreamException {
         while (in.next() != XMLStreamConstants.START_ELEMENT) {
-            // white space
+            // Skip white space.
         }
         return Received.read(in);
     }
@@ -282,7 +285,7 @@ final class Person {
         }
         Received answer = next(in);
         while (!answer.name().equals("enabled")) {
-            stanza(answer); // somebody writes already; what comes before the answer does not count
+            stanza(answer); // Another user is already sending. Stanzas that precede the answer are not counted for stream management.
             answer = next(in);
         }
         session = answer.attribute("id");
@@ -294,7 +297,7 @@ final class Person {
             open = true;
             say("<presence/>");
             if (room != null) {
-                // Without asking for more: a room that is there for it is ready at once (XEP-0045 10.1.2).
+                // The presence has no MUC element, so a room that it creates is unlocked immediately (XEP-0045 10.1.2).
                 say("<presence to='" + room + "/" + name() + "'/>");
             }
         } finally {
@@ -318,7 +321,7 @@ final class Person {
                 }
             }
             case "error" -> {
-                // Another client has the Jid now: coming back would take it away again.
+                // After a conflict another client owns the JID. Reconnecting would replace that client's session.
                 closed |= received.content().startsWith("<conflict ");
                 throw new IOException(received.content().replaceAll("^<([a-z-]+).*", "$1"));
             }
@@ -346,7 +349,7 @@ final class Person {
         }
     }
 
-    /** Under {@link #writing}. */
+    /** The caller must hold {@link #writing}. */
     private void acknowledged(int count) {
         for (; acknowledged < count && !unacknowledged.isEmpty(); acknowledged++) {
             Said taken = unacknowledged.remove();
@@ -357,7 +360,7 @@ final class Person {
         }
     }
 
-    /** Says a message to all in the room, or to one person; it is sent again until the server has it. */
+    /** Sends a message to the room or to one user. It is resent after a resumption until the server acknowledges it. */
     void message(String to, String id, String body) {
         String type = to.equals(room) ? "groupchat" : "chat";
         listener.said(this, to, id);
@@ -367,7 +370,7 @@ final class Person {
                 id));
     }
 
-    /** Asks the server for an answer; on a connection that is silent for long the node has died. */
+    /** Pings the server, so that a long silence on the connection indicates a failed node. */
     void ping() {
         if (node != null) {
             say("<iq type='get' id='" + PING + System.nanoTime() + "' to='" + domain()
@@ -410,7 +413,7 @@ final class Person {
                 write(connection, asks ? stanza + "<r xmlns='" + MANAGEMENT + "'/>" : stanza);
             }
         } catch (IOException lost) {
-            // it is sent again over the next connection
+            // The stanza is resent on the next connection.
         } finally {
             writing.unlock();
         }

@@ -3,11 +3,12 @@ package org.trestle.deploy.bridge;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An iq that somebody asks a bridge with (RFC 6120 8.2.3): each gets one answer, and clients read it.
+ * An IQ request to a bridge. Every request must be answered exactly once (RFC 6120 8.2.3), and clients parse the
+ * answer.
  *
- * @param asked the address that was asked
- * @param namespace of the element in it, which says what is wanted
- * @param node of that element, or null
+ * @param asked the JID to which the request was sent
+ * @param namespace the namespace of the payload, which identifies the kind of request
+ * @param node the payload's node attribute, or null
  */
 record Question(
         boolean set,
@@ -20,7 +21,7 @@ record Question(
     private static final String ITEMS = "http://jabber.org/protocol/disco#items";
     private static final String PING = "urn:xmpp:ping";
 
-    /** The whole stanza that answers it. */
+    /** Returns the complete response stanza. */
     String answer() {
         boolean known = !set && node == null;
         if (known && namespace.equals(INFO)) {

@@ -10,14 +10,14 @@ import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stanza that a bridge got.
+ * A stanza received by a sample bridge or client.
  *
  * @param name message, presence or iq
- * @param attributes of the stanza
- * @param namespace of the first element in it, which says what is wanted; empty when there is none
- * @param first attributes of that element
- * @param body of a message
- * @param content all that is in it, as it can be handed on
+ * @param attributes the attributes of the stanza
+ * @param namespace the namespace of the first child element, or empty if there is none
+ * @param first the attributes of the first child element
+ * @param body the body of a message
+ * @param content the serialized children, ready to be forwarded
  */
 record Received(
         String name,
@@ -27,7 +27,7 @@ record Received(
         String body,
         String content) {
 
-    /** No text can look like one: it is escaped. */
+    /** Character data cannot match this pattern, because it is escaped. */
     private static final Pattern PLACE = Pattern.compile("<stanza-id xmlns='urn:xmpp:sid:0'[^>]* id='([^']*)'");
 
     @Nullable
@@ -35,19 +35,19 @@ record Received(
         return attributes.get(wanted);
     }
 
-    /** Its place in a room or an archive (XEP-0359), or null. */
+    /** Returns the stanza ID assigned by a room or an archive (XEP-0359), or null. */
     @Nullable
     String place() {
         Matcher place = PLACE.matcher(content);
         return place.find() ? place.group(1) : null;
     }
 
-    /** It is older than it looks (XEP-0203). */
+    /** Returns whether the stanza has a delay element (XEP-0203). */
     boolean isDelayed() {
         return content.contains("<delay xmlns='urn:xmpp:delay'");
     }
 
-    /** The stanza that the parser stands at; it stands at its end afterwards. */
+    /** Reads the stanza at the parser's position and leaves the parser at its end tag. */
     static Received read(XMLStreamReader in) throws XMLStreamException {
         String name = in.getLocalName();
         String stream = String.valueOf(in.getNamespaceURI());
@@ -66,7 +66,7 @@ record Received(
                         first = attributes(in);
                     }
                     inBody = in.getLocalName().equals("body");
-                    // The namespace of the stream is not said again: the receiver's is another one.
+                    // Omit the stream's namespace, because the receiver's stream uses a different one.
                     content.append('<').append(in.getLocalName());
                     content.append(own.equals(stream) ? "" : " xmlns='" + escape(own) + "'");
                     attributes(in)

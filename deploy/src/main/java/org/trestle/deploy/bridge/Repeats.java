@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Messages that a bridge had lately: what a node had written in the moment of its death comes again, with the same id. Any thread. */
+/**
+ * Detects duplicates among the messages that a bridge received recently. A message that a node wrote just before it
+ * failed is delivered again with the same ID. Thread-safe.
+ */
 final class Repeats {
     private static final int REMEMBERED = 4_096;
 
@@ -29,7 +32,7 @@ final class Repeats {
         }
     }
 
-    /** How many were not new. */
+    /** Returns the number of duplicates. */
     long count() {
         lock.lock();
         try {

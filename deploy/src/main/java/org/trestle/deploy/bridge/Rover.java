@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.history.HistoryFile;
 
 /**
- * Somebody who logs in at one node after the other, each time with a new client of the same name, while the last one is still there. All of them
- * ask the server something again and again, so a history shows which of them have the Jid.
+ * A user who logs in on one node after another, each time with a new client for the same full JID while the previous
+ * client is still connected. All clients ping the server continuously, so the history shows which of them own the JID.
  */
 public final class Rover implements AutoCloseable {
     private static final long EVERY_MILLIS = 50;
@@ -27,7 +27,7 @@ public final class Rover implements AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    /** The last one and the one before; on {@link #timer}. */
+    /** The two most recent clients. Accessed only on {@link #timer}. */
     private final Deque<Person> clients = new ArrayDeque<>();
 
     private int moves;
@@ -41,7 +41,7 @@ public final class Rover implements AutoCloseable {
                 () -> clients.forEach(Person::ping), EVERY_MILLIS, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Logs in with a new client, at another node when it can. */
+    /** Logs in with a new client, on another node if possible. */
     public void move() {
         timer.execute(() -> {
             if (clients.size() > 1) {
@@ -68,7 +68,7 @@ public final class Rover implements AutoCloseable {
         timer.shutdown();
     }
 
-    /** All that is to be told is in the history. */
+    /** Ignores all events, because the history already records them. */
     private static final class Silent implements Person.Listener {
         @Override
         public void connected(Person person, InetSocketAddress node, boolean resumed) {}

@@ -12,8 +12,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The sample call bridges as a program: {@code run} keeps them connected and exchanging until it is ended, {@code
- * failover} kills the leader while they do and prints what that meant for them.
+ * The entry point of the sample call bridges. {@code run} keeps them connected and exchanging stanzas until the process
+ * ends. {@code failover} kills the leader during the exchange and prints the effect on the bridges.
  */
 public final class SampleBridges {
     private static final long EVERY_MILLIS = 1000;

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * other. One thread.
  */
 final class SampleCall {
-    /** People in one call. */
+    /** The maximum number of participants in a call. */
     static final int MOST = 6;
 
-    /** Guests who may come in and have not yet; the first ones are forgotten. */
+    /** The maximum number of remembered invitations. The oldest one is dropped first. */
     private static final int INVITED = 100;
 
     private final String jid;
@@ -24,14 +24,14 @@ final class SampleCall {
     private final Map<String, Person> people = new LinkedHashMap<>();
 
     /**
-     * Somebody in the call.
+     * A participant.
      *
-     * @param jid the full address
-     * @param presence what the others are shown
+     * @param jid the full JID
+     * @param presence the presence content that the other participants receive
      */
     record Person(String jid, String presence) {}
 
-    /** @param passcode empty for a call that is open to all who know its ID */
+    /** @param passcode empty for a call that is open to anyone who knows its ID */
     SampleCall(String jid, String name, String passcode) {
         this.jid = jid;
         this.name = name;
@@ -46,7 +46,7 @@ final class SampleCall {
         return name;
     }
 
-    /** Lets an account in, or gives the condition of RFC 6120 that says why not. */
+    /** Invites an account. Returns null on success, or the stanza error condition (RFC 6120). */
     @Nullable
     String invite(String guest, @Nullable String typed) {
         if (!passcode.isEmpty() && !passcode.equals(typed)) {
@@ -62,7 +62,10 @@ final class SampleCall {
         return null;
     }
 
-    /** Takes somebody in, back with another session, or what somebody says anew; false when the account was not let in, or nobody else fits in. */
+    /**
+     * Adds a participant, or updates the session or presence of an existing one. Returns false if the account was not
+     * invited or the call is full.
+     */
     boolean enter(String full, String presence) {
         String account = account(full);
         boolean isBack = people.containsKey(place(account));
@@ -73,7 +76,7 @@ final class SampleCall {
         return allowed;
     }
 
-    /** The place that somebody has left; null when he was not there. */
+    /** Removes a participant and returns its nickname, or null if the JID was not in the call. */
     @Nullable
     String leave(String full) {
         String place = place(account(full));
@@ -85,12 +88,12 @@ final class SampleCall {
         return place;
     }
 
-    /** Who is there, by place: the resource of the call's address at which the others reach them. */
+    /** Returns the participants by nickname, which is the resource of the call's JID at which the others reach them. */
     Map<String, Person> people() {
         return people;
     }
 
-    /** The place of somebody who is there; null for others. */
+    /** Returns the nickname of a participant, or null if the JID is not in the call. */
     @Nullable
     String placeOf(String full) {
         Person person = people.get(place(account(full)));

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one sample bridge: one that is open to all who know its ID, and one with a passcode. What is sent to a call is
- * answered with stanzas to write. One thread.
+ * The two calls of a sample bridge: one is open to anyone who knows its ID, and one has a passcode. The handlers return
+ * the stanzas to send in response. Not thread-safe.
  */
 final class SampleCalls {
     static final String NAMESPACE = "urn:trestle:calls:0";
@@ -23,7 +23,7 @@ final class SampleCalls {
     private final String domain;
     private final Map<String, SampleCall> calls = new LinkedHashMap<>();
 
-    /** @param domain of the bridge; {@code cb1.example.com} has the calls 1000 and 1001 */
+    /** @param domain the bridge's domain; {@code cb1.example.com} hosts the calls 1000 and 1001 */
     SampleCalls(String domain) {
         this.domain = domain;
         String number = domain.substring(0, domain.indexOf('.')).replaceAll("\\D", "");
@@ -35,7 +35,9 @@ final class SampleCalls {
         calls.put(id, new SampleCall(id + "@" + domain, name, passcode));
     }
 
-    /** Whose call is this? Only the server itself may ask. Those who are in it are asked whether they still are. */
+    /**
+     * Answers a request to admit a guest to a call, which only the server may send. Also pings the call's participants.
+     */
     String join(Received question) {
         SampleCall call = calls.get(question.first().getOrDefault("call", ""));
         String server = domain.substring(domain.indexOf('.') + 1);
@@ -57,14 +59,17 @@ final class SampleCalls {
                 + ask(call);
     }
 
-    /** XEP-0199; who left while this bridge had lost its node is not there, and the server says so. */
+    /**
+     * Pings all participants (XEP-0199). The server returns an error for any that left while this bridge was
+     * disconnected.
+     */
     private static String ask(SampleCall call) {
         return call.people().values().stream()
                 .map(person -> stanza("iq", "get", call.jid(), person.jid(), PING, "<ping xmlns='urn:xmpp:ping'/>"))
                 .collect(Collectors.joining());
     }
 
-    /** What to write after this stanza, which was sent to a call or to somebody in it. */
+    /** Handles a stanza addressed to a call or to one of its participants, and returns the stanzas to send. */
     List<String> take(Received stanza) {
         String to = String.valueOf(stanza.attribute("to"));
         int slash = to.indexOf('/');
@@ -94,7 +99,7 @@ final class SampleCalls {
                 stanza.content()));
     }
 
-    /** A newcomer hears first who is there, and itself last. */
+    /** A new participant receives the presence of the others first and its own presence last. */
     private static List<String> entered(SampleCall call, String from, Received presence) {
         boolean isNew = call.placeOf(from) == null;
         if (!call.enter(from, presence.content())) {
@@ -118,7 +123,7 @@ final class SampleCalls {
         return told;
     }
 
-    /** XEP-0045 7.2.2: this presence is your own. */
+    /** Marks a presence as the recipient's own (XEP-0045 7.2.2). */
     private static final String SELF = "<x xmlns='http://jabber.org/protocol/muc#user'><status code='110'/></x>";
 
     private static List<String> left(SampleCall call, String from) {

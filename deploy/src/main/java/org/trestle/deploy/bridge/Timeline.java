@@ -6,12 +6,12 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.Picture;
 
 /**
- * A failover as a picture: a line for each call bridge, with a mark for each stanza that reaches it.
+ * Draws a failover, with one row per call bridge and a mark for each stanza that it receives.
  *
- * @param killed when the leader was killed, as {@link System#nanoTime} says it
+ * @param killed when the leader was killed, by {@link System#nanoTime}
  * @param lost the node that was killed
- * @param elected when another one said that it leads
- * @param leader that node
+ * @param elected when another node reported itself as the leader
+ * @param leader the new leader
  */
 record Timeline(long killed, String lost, long elected, String leader) {
     private static final int BEFORE_MILLIS = 200;

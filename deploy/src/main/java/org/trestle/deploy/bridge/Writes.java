@@ -18,11 +18,14 @@ import org.trestle.deploy.history.Event.What;
 import org.trestle.deploy.history.HistoryFile;
 import org.trestle.deploy.history.Ranges;
 
-/** An operator who adds call bridges all the time, on every node in turn, and remembers which ones were acknowledged. */
+/**
+ * Simulates an operator who adds call bridges continuously, on each node in turn, and records which additions were
+ * acknowledged.
+ */
 public final class Writes {
     private static final String PREFIX = "probe" + ProcessHandle.current().pid() + "x";
     private static final Pattern NAME = Pattern.compile("(?m)" + PREFIX + "([0-9]{1,9})$");
-    /** With a history, one of so many commands is followed by a look at another node. */
+    /** When a history is recorded, another node is read after this many commands. */
     private static final int READ = 5;
 
     private final List<Path> directories;
@@ -33,12 +36,12 @@ public final class Writes {
     private final @Nullable HistoryFile history;
     private volatile boolean stopped;
 
-    /** {@code pause}: between one command and the next. */
+    /** @param pause the delay between commands */
     public Writes(List<Path> directories, Duration pause) {
         this(directories, pause, null);
     }
 
-    /** {@code history}: gets a line for all that is written and read. */
+    /** @param history records every write and read, unless it is null */
     public Writes(List<Path> directories, Duration pause, @Nullable HistoryFile history) {
         this.history = history;
         this.directories = directories;
@@ -67,7 +70,7 @@ public final class Writes {
                     note(directory, What.WROTE, Integer.toString(number));
                 }
             } catch (IOException noNodeThere) {
-                // the killed one: not acknowledged
+                // The node was killed, so the write is not acknowledged.
             }
             if (history != null && number % READ == 0) {
                 read(directories.get((number + 1) % directories.size()));
@@ -82,7 +85,7 @@ public final class Writes {
         }
     }
 
-    /** Notes what a node has, when it says that this is all. */
+    /** Records the values on a node, unless the node reports that its state may be stale. */
     private void read(Path directory) {
         try {
             NodeConsole.Answer list = NodeConsole.ask(directory, "callbridge", "list");
@@ -98,11 +101,11 @@ public final class Writes {
                 note(directory, What.READS, Ranges.of(numbers).toString());
             }
         } catch (IOException dead) {
-            // another one is read the next time
+            // The next read uses another node.
         }
     }
 
-    /** Notes what each node has; only when nothing is written any more. */
+    /** Records the values on every node. Call this only after the writes have stopped. */
     public void readAll() {
         directories.forEach(this::read);
     }
@@ -111,7 +114,7 @@ public final class Writes {
         return acknowledged.size();
     }
 
-    /** Acknowledged writes that a running node does not have, over all running nodes. */
+    /** Returns the number of acknowledged writes that are missing, summed over all running nodes. */
     public int lost() {
         int lost = 0;
         for (Path directory : directories) {
@@ -125,13 +128,13 @@ public final class Writes {
                         .filter(name -> !known.contains(name))
                         .count();
             } catch (IOException dead) {
-                // the killed one is compared when it is back
+                // A killed node is checked once it has restarted.
             }
         }
         return lost;
     }
 
-    /** Running nodes whose state differs although they have applied the same entries. */
+    /** Returns the number of running nodes whose state differs at the same log index, or -1 if their indexes differ. */
     public int differences() {
         List<String> fingerprints = new ArrayList<>();
         for (Path directory : directories) {
@@ -139,7 +142,7 @@ public final class Writes {
                 fingerprints.add(
                         NodeConsole.ask(directory, "cluster", "fingerprint").text());
             } catch (IOException dead) {
-                // as above
+                // A killed node is checked once it has restarted.
             }
         }
         boolean sameIndex = fingerprints.stream()
@@ -150,7 +153,7 @@ public final class Writes {
         return sameIndex ? (int) fingerprints.stream().distinct().count() - 1 : -1;
     }
 
-    /** Takes back what was added. */
+    /** Deletes the call bridges that were added. */
     void clean() {
         for (String name : attempted) {
             for (Path directory : directories) {
@@ -158,7 +161,7 @@ public final class Writes {
                     NodeConsole.ask(directory, "callbridge", "del", name);
                     break;
                 } catch (IOException dead) {
-                    // another one will do
+                    // Try the next node.
                 }
             }
         }

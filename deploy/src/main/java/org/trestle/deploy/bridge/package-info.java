@@ -1,6 +1,6 @@
 /**
- * A sample call bridge, for the quickstart and its failover run: an XEP-0114 client of its own, which shows what a
- * call bridge sees when a node dies. Decides nothing for the server; imports nothing of it.
+ * Sample call bridges and clients for the quickstart and its failover run. The independent XEP-0114 implementation
+ * shows what a call bridge observes when a node fails. The package contains no server logic and imports no server code.
  */
 @NullMarked
 package org.trestle.deploy.bridge;

@@ -3,7 +3,7 @@ package org.trestle.deploy.history;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Reads a history file, and says which rules held. */
+/** Checks a history file and prints which rules hold. */
 final class Check {
     private static final int SHOWN = 3;
 

@@ -7,16 +7,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the server knows that a client has: the client has said so in the same session, and the server has acknowledged something that the
- * client said later.
+ * Tracks which deliveries the server knows about. A delivery is confirmed when the client has acknowledged it in the
+ * same session, and the server has acknowledged a message that the client sent afterwards.
  */
 final class Confirmed {
 
-    /** @param letter what was said first after it */
+    /**
+     * A client's acknowledgement.
+     *
+     * @param letter the first message that the client sent after it
+     */
     private record Word(long line, @Nullable Letter letter) {}
 
     private final Map<String, Word> said = new HashMap<>();
-    /** Of each client the line at which a session began, and that of the last word in it that the server knows. */
+    /**
+     * For each client, maps the first line of each session to the line of the last acknowledgement that the server is
+     * known to have received.
+     */
     private final Map<String, NavigableMap<Long, Long>> known = new HashMap<>();
 
     void take(Event event) {
@@ -49,7 +56,7 @@ final class Confirmed {
         return known.computeIfAbsent(event.who(), who -> new TreeMap<>(Map.of(0L, 0L)));
     }
 
-    /** Whether the server knew that this has arrived. */
+    /** Returns whether the server knew about this delivery. */
     boolean has(Event arrival) {
         return sessions(arrival).floorEntry(arrival.line()).getValue() > arrival.line();
     }

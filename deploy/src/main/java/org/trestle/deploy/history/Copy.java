@@ -1,6 +1,6 @@
 package org.trestle.deploy.history;
 
-/** A message and who gets it: in a room there are several. */
+/** A message and one of its recipients. A room message has several recipients. */
 record Copy(Letter letter, String reader) {
     static Copy of(Event arrival) {
         return new Copy(Letter.of(arrival), arrival.who());

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the exception to the delivery guarantee: two nodes have failed before the cluster was whole again. A session on one of them may
- * have lost its replica too, and the other may have held messages for it. Sessions on the third node have no such excuse.
+ * Detects the exception to the delivery guarantee: two nodes fail before the cluster has fully recovered. A session on
+ * one of them may have lost its replica too, and the other node may have held messages for it. The exception does not
+ * apply to sessions on the third node.
  */
 final class DoubleFailures {
     /** The lines from one {@code whole} to the next. */

@@ -4,54 +4,56 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One line of a history: {@code 12.345678 alice node1 sends bob s17}.
+ * One line of a history, such as {@code 12.345678 alice node1 sends bob s17}.
  *
- * @param line its number, from 1 on
- * @param micros since the history began, by a clock that never jumps
- * @param who saw it
- * @param node at which he was, or {@code -}
- * @param what happened
- * @param words what it happened to
+ * @param line the line number, starting at 1
+ * @param micros the time since the start of the history, by a monotonic clock
+ * @param who the client or other actor that observed the event
+ * @param node the node concerned, or {@code -}
+ * @param what the type of the event
+ * @param words the arguments, which depend on the type
  */
 public record Event(long line, long micros, String who, String node, What what, List<String> words) {
 
-    /** What can be in a history, and the words that follow. */
+    /** The event types and their arguments. */
     public enum What {
-        /** A client has a new session: the time at which it asked for it, in microseconds. */
+        /** A client has a new session. Argument: the time of its request, in microseconds. */
         BINDS,
-        /** A client has resumed its session: the time at which it asked for that. */
+        /** A client has resumed its session. Argument: the time of its request. */
         RESUMES,
-        /** A connection has ended: why. */
+        /** A connection has ended. Argument: the reason. */
         LOSES,
-        /** To whom, number; goes to the server as soon as there is a connection. */
+        /** A client sends a message, or queues it until it is connected. Arguments: recipient, message number. */
         SENDS,
-        /** To whom, number: the server has taken it. */
+        /** The server has acknowledged a message. Arguments: recipient, message number. */
         ACKED,
-        /** From whom, number. */
+        /** A client receives a direct message. Arguments: sender, message number. */
         GETS,
-        /** As {@link #GETS}, with a stamp that it is older (XEP-0203): it waited, or was on another way. */
+        /** Like {@link #GETS}, but with a delay stamp (XEP-0203) because the message was stored or rerouted. */
         GETS_LATE,
-        /** He tells the server that he has all that came so far. */
+        /** A client acknowledges everything that it has received so far. */
         CONFIRMS,
-        /** To whom, number: it came back as an error. */
+        /** A message was returned as an error. Arguments: recipient, message number. */
         RETURNED,
-        /** In a room: room, from whom, number, place (XEP-0359). */
+        /** A client receives a room message. Arguments: room, sender, message number, stanza ID (XEP-0359). */
         HEARS,
-        /** As {@link #HEARS}, of what was said before he came. */
+        /** Like {@link #HEARS}, for a message from the room history. */
         READS_UP,
-        /** A client asks to join a room: the room. */
+        /** A client asks to join a room. Argument: the room. */
         JOINS,
-        /** A client asks to leave a room: the room. */
+        /** A client asks to leave a room. Argument: the room. */
         LEAVES,
-        /** A client is told that an occupant, possibly itself, has left: room, occupant. */
+        /** A client is notified that an occupant, possibly itself, has left. Arguments: room, occupant. */
         SEES_LEAVE,
-        /** The server has answered a ping: the time at which it was sent. */
+        /** The server has answered a ping. Argument: the time at which the ping was sent. */
         ANSWERED,
-        /** An operator adds a value: its number. */
+        /** The operator adds a value. Argument: its number. */
         WRITES,
-        /** That was acknowledged: its number. */
+        /** A write was acknowledged. Argument: the number of the value. */
         WROTE,
-        /** Numbers of all values that the node knows, as ranges, and says that it is up to date. */
+        /**
+         * The operator reads a node that reports being up to date. Argument: the numbers of all its values, as ranges.
+         */
         READS,
         /** The operator starts to take a backup. */
         BACKS_UP,
@@ -61,15 +63,18 @@ public record Event(long line, long micros, String who, String node, What what, 
         ROLLED_BACK,
         /** The node's process was killed, or the leader has declared the node lost although it did not stop gracefully. */
         FAILS,
-        /** Something is done to the node: what. */
+        /** A fault or maintenance operation begins on the node. Argument: its name. */
         BEGINS,
-        /** It is over: what. */
+        /** A fault or maintenance operation ends. Argument: its name. */
         ENDS,
-        /** The node says that it has heard no majority for its lease: how long that is, in milliseconds. */
+        /**
+         * The node reports that its lease expired without contact to a quorum. Argument: the lease duration in
+         * milliseconds.
+         */
         FENCES,
-        /** All nodes serve, and know each other. */
+        /** All nodes accept connections and see each other. */
         WHOLE,
-        /** Whoever writes this history did nothing for so many microseconds before this line. */
+        /** The recording process was paused before this line. Argument: the duration in microseconds. */
         STOOD_STILL;
 
         private final String word = name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -86,7 +91,7 @@ public record Event(long line, long micros, String who, String node, What what, 
 
     public static final String NOWHERE = "-";
 
-    /** A word of the line that says what it happened to. */
+    /** Returns the argument at this index. */
     public String word(int index) {
         return words.get(index);
     }
@@ -96,7 +101,7 @@ public record Event(long line, long micros, String who, String node, What what, 
         return words.isEmpty() ? micros : Long.parseLong(word(0));
     }
 
-    /** Reads one line; an {@link IllegalArgumentException} says what is wrong with it. */
+    /** Parses one line. Throws {@link IllegalArgumentException} if it is malformed. */
     public static Event parse(long line, String text) {
         String[] parts = text.split(" ", -1);
         if (parts.length < 4 || !parts[0].matches("[0-9]{1,9}\\.[0-9]{6}")) {
@@ -117,7 +122,7 @@ public record Event(long line, long micros, String who, String node, What what, 
         }
     }
 
-    /** The line, without its number. */
+    /** Returns the line without its line number. */
     @Override
     public String toString() {
         return String.format(Locale.ROOT, "%d.%06d %s %s %s", micros / 1_000_000, micros % 1_000_000, who, node, what)

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.trestle.deploy.history.Event.What;
 
-/** Writes a history. Its lines are in the order in which they were written, by whichever thread. */
+/** Writes a history. Lines appear in the order of the calls. Thread-safe. */
 public final class HistoryFile implements AutoCloseable {
     private static final long WATCH_MILLIS = 20;
     private static final long STILL_MICROS = 100_000;
@@ -34,7 +34,7 @@ public final class HistoryFile implements AutoCloseable {
         watch.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** On a machine that stood still, what came at once is written down late: whoever reads this has to know. */
+    /** Records pauses of this process. Events during a pause get late timestamps, which the checker must allow for. */
     private void watch() {
         long now = System.nanoTime();
         long still = (now - watched) / 1000;

@@ -7,22 +7,22 @@ import java.util.Set;
 import org.trestle.deploy.history.Event.What;
 
 /**
- * Of one sender everybody gets messages in the order in which they were sent. What was sent before a session began may come later into it,
- * with a stamp that says so: it was under way to the one before.
+ * Every recipient receives one sender's messages in the order in which they were sent. A message sent before the
+ * recipient's session began may arrive later with a delay stamp, because it was in flight to the previous session.
  */
 final class InOrder extends Rule {
 
-    /** From one to another, or to those in a room, of which this is one. */
+    /** A sender, the user or room that it addresses, and one recipient. */
     private record Way(String from, String to, String reader) {}
 
-    /** @param origin when it was sent */
+    /** @param origin the event in which the message was sent */
     private record Arrival(Event origin, Event event) {}
 
     private final Map<Letter, Event> sent = new HashMap<>();
     private final Set<Copy> arrived = new HashSet<>();
-    /** The newest of those that arrived. */
+    /** For each route, the most recently sent message that has arrived. */
     private final Map<Way, Arrival> newest = new HashMap<>();
-    /** Where the session of each began. */
+    /** For each client, the event that began its current session. */
     private final Map<String, Event> sessions = new HashMap<>();
 
     InOrder() {
@@ -41,7 +41,7 @@ final class InOrder extends Rule {
 
     private void arrive(Event event) {
         if (!arrived.add(Copy.of(event))) {
-            return; // which is another rule's
+            return; // {@link NothingTwice} reports duplicates.
         }
         Letter letter = Letter.of(event);
         Event origin = sent.get(letter);

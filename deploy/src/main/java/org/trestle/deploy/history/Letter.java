@@ -1,9 +1,9 @@
 package org.trestle.deploy.history;
 
-/** One message: who sent it, to whom or to which room, and its number between these two. */
+/** Identifies a message by its sender, the user or room that it addresses, and its sequence number for that pair. */
 record Letter(String from, String to, String number) {
 
-    /** The one that this event is about, which must be about one. */
+    /** Returns the message to which the event refers. The event must be a message event. */
     static Letter of(Event event) {
         return switch (event.what()) {
             case SENDS, ACKED, RETURNED -> new Letter(event.who(), event.word(0), event.word(1));

@@ -5,12 +5,13 @@ import java.util.Map;
 import org.trestle.deploy.history.Event.What;
 
 /**
- * Nobody gets a message twice. One exception, which is counted: who has lost his session and logs in anew may get once more what he had
- * not confirmed, for the server cannot know that he has it (XEP-0198).
+ * No client receives a message twice. There is one exception, which is counted: a client that loses its session and
+ * logs in again may receive unacknowledged messages again, because the server cannot know that they were delivered
+ * (XEP-0198).
  */
 final class NothingTwice extends Rule {
     private final Map<Copy, Event> arrived = new HashMap<>();
-    /** Where the session of each began. */
+    /** For each client, the event that began its current session. */
     private final Map<String, Event> sessions = new HashMap<>();
 
     private final Confirmed confirmed = new Confirmed();
@@ -26,7 +27,7 @@ final class NothingTwice extends Rule {
         switch (event.what()) {
             case BINDS -> sessions.put(event.who(), event);
             case GETS, GETS_LATE, HEARS -> arrive(event);
-            default -> {} // what was said in a room before one came may be known to him
+            default -> {} // The room history may repeat messages that the client has already received.
         }
     }
 
@@ -51,7 +52,7 @@ final class NothingTwice extends Rule {
                 && !confirmed.has(first);
     }
 
-    /** How many came twice for that reason. */
+    /** Returns the number of duplicates covered by the exception. */
     int excused() {
         return excused;
     }

@@ -3,7 +3,7 @@ package org.trestle.deploy.history;
 import java.util.BitSet;
 import java.util.function.LongConsumer;
 
-/** Numbers in few words: {@code 1-17,19}. */
+/** A set of numbers written as ranges, such as {@code 1-17,19}. */
 public final class Ranges {
     private final BitSet numbers;
 

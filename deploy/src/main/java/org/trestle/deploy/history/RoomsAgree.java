@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** All who are in a room hear the same, in one order, without gaps. */
+/** All occupants of a room receive the same messages, in the same order and without gaps. */
 final class RoomsAgree extends Rule {
 
-    /** What one client heard in one room from his login on. */
+    /** The messages that one client has received in one room since it joined. */
     private static final class Presence {
         private final String who;
         private final Set<Long> places = new HashSet<>();
         private final Event first;
         private Event last;
 
-        /** The last place that had been delivered when the client asked to leave; 0 while it stays. */
+        /** The last position that had been delivered when the client asked to leave, or 0 while it stays. */
         private long owedThrough;
 
         private Presence(Event first) {
@@ -29,7 +29,7 @@ final class RoomsAgree extends Rule {
 
     private record Seat(String who, String room) {}
 
-    /** What was said in a room, by place: who heard it first. */
+    /** For each room and message position, the first delivery of that message. */
     private final Map<String, TreeMap<Long, Event>> said = new HashMap<>();
 
     private final Map<Seat, Presence> present = new LinkedHashMap<>();
@@ -86,7 +86,7 @@ final class RoomsAgree extends Rule {
         Seat seat = new Seat(event.who(), room);
         Presence presence = present.computeIfAbsent(seat, first -> new Presence(event));
         if (presence.places.contains(place(event))) {
-            return; // which is another rule's
+            return; // {@link NothingTwice} reports duplicates.
         }
         if (presence.last.line() != event.line() && place(presence.last) > place(event)) {
             broken(event.who() + " heard something of an earlier place later", presence.last, event);
@@ -96,7 +96,11 @@ final class RoomsAgree extends Rule {
         presence.places.add(place(event));
     }
 
-    /** {@code toTheEnd}: he is still there when everything was said. */
+    /**
+     * Reports the messages that an occupant missed.
+     *
+     * @param toTheEnd whether the occupant is still present at the end of the history
+     */
     private void gaps(String room, Presence presence, boolean toTheEnd) {
         TreeMap<Long, Event> all = said.getOrDefault(room, new TreeMap<>());
         long end = toTheEnd && presence.owedThrough == 0

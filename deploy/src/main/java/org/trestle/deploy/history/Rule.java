@@ -5,14 +5,16 @@ import java.util.Comparator;
 import java.util.List;
 import org.trestle.deploy.history.Event.What;
 
-/** What each history must keep. It is given all events in order, and then told that there are no more. */
+/**
+ * A property that every history must satisfy. A rule receives all events in order, followed by a call to {@link #end}.
+ */
 abstract class Rule {
-    /** More would be the same one again. */
+    /** The maximum number of stored violations. Further ones usually have the same cause. */
     private static final int KEPT = 20;
 
     /**
-     * @param why it is one, in a sentence
-     * @param lines that show it
+     * @param why a sentence that describes the violation
+     * @param lines the events that demonstrate it
      */
     record Violation(String why, List<Event> lines) {}
 
@@ -20,14 +22,14 @@ abstract class Rule {
     private final List<Violation> violations = new ArrayList<>();
     private int count;
 
-    /** {@code words}: what holds, as a sentence without its end. */
+    /** @param words the property, as a sentence without a final period */
     Rule(String words) {
         this.words = words;
     }
 
     abstract void take(Event event);
 
-    /** What can only be said when everything is known. */
+    /** Performs the checks that need the complete history. */
     void end() {}
 
     final void broken(String why, Event... lines) {
@@ -52,7 +54,7 @@ abstract class Rule {
         return violations;
     }
 
-    /** Whether the event is something that a node has said to a client. */
+    /** Returns whether the event is a client's receipt of output from a node. */
     static boolean isAnswer(What what) {
         return switch (what) {
             case BINDS, RESUMES, ACKED, GETS, GETS_LATE, RETURNED, HEARS, READS_UP, ANSWERED -> true;

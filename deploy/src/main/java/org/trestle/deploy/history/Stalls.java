@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.deploy.history.Event.What;
 
-/** When whoever wrote the history did nothing: what came then was written down later. */
+/** Tracks the pauses of the recording process. Events that occurred during a pause were recorded late. */
 final class Stalls {
-    /** What came at once may be written down this much later. */
+    /** The delay in microseconds with which an event may be recorded even without a pause. */
     private static final long MARGIN = 250_000;
 
     private final List<Event> stalls = new ArrayList<>();
@@ -17,7 +17,10 @@ final class Stalls {
         }
     }
 
-    /** Whether what was written down at {@code at} must have come after {@code limit}; known only when all events are. */
+    /**
+     * Returns whether an event recorded at {@code at} must have occurred after {@code limit}. Valid after the last
+     * event.
+     */
     boolean isAfter(long at, long limit) {
         long still = 0;
         for (Event stall : stalls) {

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import org.trestle.deploy.history.Event.What;
 
-/** How people fared while something happened to nodes. */
+/** Statistics on how each kind of fault affected the users. */
 final class Tally {
 
-    /** One kind of thing that happens. */
+    /** The statistics of one kind of fault. */
     private static final class Kind {
         private final List<Long> silences = new ArrayList<>();
         private final List<Long> recoveries = new ArrayList<>();
@@ -32,7 +32,10 @@ final class Tally {
     private final Kind beforeFaults = new Kind();
     private final Set<String> loggedIn = new HashSet<>();
     private Kind current = beforeFaults;
-    /** When each person was answered last, and the longest time without an answer since something began. */
+    /**
+     * The time of each user's last output from a node. {@link #silence} is the longest gap since the current fault
+     * began.
+     */
     private final Map<String, Long> answered = new HashMap<>();
 
     private long silence;
@@ -73,7 +76,7 @@ final class Tally {
         return sentDuring.getOrDefault(Letter.of(event), beforeFaults);
     }
 
-    /** One that nobody shares a Jid with. */
+    /** Returns whether the event belongs to a client that does not share its JID. */
     private static boolean isPerson(Event event) {
         return event.what() != What.BEGINS && event.who().indexOf('.') < 0;
     }

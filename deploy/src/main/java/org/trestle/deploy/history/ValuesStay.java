@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A value that was acknowledged, or that a node has shown once, is read from each node afterwards. One operator writes and reads, one
- * after the other. A rollback discards the values that were not known when the backup began.
+ * A value that was acknowledged, or that any node has returned once, is returned by every node afterwards. A single
+ * operator writes and reads sequentially. A rollback discards the values that were not known when the backup began.
  */
 final class ValuesStay extends Rule {
     private final NavigableMap<Long, Event> known = new TreeMap<>();

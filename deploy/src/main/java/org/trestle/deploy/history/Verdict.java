@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Which rules a history keeps, and the lines that break one. */
+/** The result of checking a history: the rules that hold, and the lines that violate the others. */
 public final class Verdict {
     private final DoubleFailures failures = new DoubleFailures();
     private final NothingLost lost = new NothingLost(failures);
@@ -28,7 +28,7 @@ public final class Verdict {
 
     private Verdict() {}
 
-    /** Reads a history; an {@link IllegalArgumentException} names the line that is not one. */
+    /** Checks a history file. Throws an {@link IllegalArgumentException} that names the line if one is malformed. */
     public static Verdict on(Path history) throws IOException {
         try (BufferedReader reader = Files.newBufferedReader(history)) {
             Verdict verdict = new Verdict();
@@ -77,19 +77,19 @@ public final class Verdict {
                 """, sessions.excused(), lost.excused(), twice.excused());
     }
 
-    /** What happened to nodes and how people fared, as a table in Markdown. */
+    /** Returns a Markdown table of the faults and their effect on users. */
     public String table() {
         return tally.table();
     }
 
-    /** The rules with how often each was broken, as a table in Markdown. */
+    /** Returns a Markdown table of the rules and their numbers of violations. */
     public String ruleTable() {
         StringBuilder text = new StringBuilder("| rule | broken |\n|---|---|\n");
         rules.forEach(rule -> text.append(String.format(Locale.ROOT, "| %s | %,d |%n", rule.words(), rule.count())));
         return text.toString();
     }
 
-    /** What holds, and the first violations of what does not, with their lines. */
+    /** Returns a report that lists each rule with its first violations and their lines. */
     public String words(int most) {
         StringBuilder text = new StringBuilder();
         for (Rule rule : rules) {

@@ -1,6 +1,6 @@
 /**
- * Histories of a cluster, one line an event, and the rules that each must keep. Knows neither who made a history nor how; imports
- * nothing of ours.
+ * Records cluster histories, with one event per line, and checks them against the consistency rules. The package is
+ * independent of how a history was produced and imports no other project code.
  */
 @NullMarked
 package org.trestle.deploy.history;
