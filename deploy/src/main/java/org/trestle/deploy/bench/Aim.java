@@ -7,25 +7,26 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
- * What a server should need at most for a workload.
+ * A performance target: an upper limit for one server's result in a workload.
  *
- * @param server whose figure is meant
- * @param share of what the best of {@code others} needs, or the limit itself when there are no others
- * @param others the servers that it is compared with
+ * @param server the server to which the target applies
+ * @param share the limit as a multiple of the best result of {@code others}, or the absolute limit if that list is
+ *     empty
+ * @param others the servers to compare with
  */
 public record Aim(String server, double share, List<String> others) {
 
-    /** So much, in the workload's unit. */
+    /** Returns an absolute target, in the workload's unit. */
     public static Aim atMost(String server, double limit) {
         return new Aim(server, limit, List.of());
     }
 
-    /** So many times what the best of these needs in the same run. */
+    /** Returns a target that is a multiple of the best result of the given servers in the same run. */
     public static Aim ofBest(String server, double share, String... others) {
         return new Aim(server, share, List.of(others));
     }
 
-    /** What it may need at most, in the workload's unit; empty when nothing that it depends on was measured. */
+    /** Returns the limit in the workload's unit, or empty if none of the servers to compare with was measured. */
     OptionalDouble limit(Results.Row row) {
         if (others.isEmpty()) {
             return OptionalDouble.of(share);
@@ -39,7 +40,7 @@ public record Aim(String server, double share, List<String> others) {
                 .orElse(OptionalDouble.empty());
     }
 
-    /** Whether the row reaches it; empty when it cannot be said. */
+    /** Returns whether the row meets the target, or empty if a measurement is missing. */
     Optional<Boolean> isMet(Results.Row row) {
         Workload.Sample measured = row.median(server);
         OptionalDouble limit = limit(row);
@@ -49,7 +50,7 @@ public record Aim(String server, double share, List<String> others) {
         return Optional.of(measured.value() <= limit.getAsDouble());
     }
 
-    /** Whether the row reaches it, in words; empty when it cannot be said. */
+    /** Describes whether the row meets the target. Returns an empty string if a measurement is missing. */
     String verdict(Results.Row row) {
         Workload.Sample measured = row.median(server);
         OptionalDouble limit = limit(row);

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.OptionalDouble;
 
 /**
- * Lays results out as horizontal bars: a group for each workload, a bar for each server, each group on its own scale.
- * Names and numbers have columns of their own to the left of the bars, so that nothing that is drawn over bars can be in
- * the way of a number. Narrow, with large letters, so that it can be read on a telephone too.
+ * Lays out results as a horizontal bar chart, with one group per workload, one bar per server and a separate scale per
+ * group. Names and numbers are in columns to the left of the bars, so that target markers never cover them. The chart
+ * is narrow and uses a large font, to be readable on a phone.
  */
 final class Bars {
     private static final int WIDTH = 460;
@@ -53,7 +53,7 @@ final class Bars {
         this.longest = WIDTH - MARGIN - (int) Math.ceil(Picture.Stroke.REACH) - barsBegin;
     }
 
-    /** All of it, from top to bottom. */
+    /** Lays out the complete chart from top to bottom. */
     static Picture picture(String title, Results results) {
         Bars bars = new Bars(results);
         bars.words(title, TITLE, true);
@@ -127,7 +127,10 @@ final class Bars {
         y += PITCH;
     }
 
-    /** The first two colors are two of a kind: for the first server, and for more of the same name. */
+    /**
+     * Returns a server's color. The first two colors are similar and are reserved for the first server and its
+     * variants.
+     */
     private int color(String server) {
         List<String> servers = results.servers();
         int place = servers.indexOf(server);
@@ -140,7 +143,7 @@ final class Bars {
         return 2 + strangers % (Picture.COLORS - 2);
     }
 
-    /** The highest that the group must have room for; never 0. */
+    /** Returns the largest value that the group's scale must show. It is never 0. */
     private double most(Results.Row row) {
         double most = 1e-9;
         for (String server : results.servers()) {
@@ -157,7 +160,7 @@ final class Bars {
         return aim.isMet(row).isPresent();
     }
 
-    /** What is to be reached, in words; with the server's name when it is not the same for all. */
+    /** Describes the targets of a row, with the server names if there are several. */
     private static String aims(Results.Row row) {
         StringBuilder words = new StringBuilder();
         List<Aim> drawn = row.aims().stream().filter(aim -> isDrawn(row, aim)).toList();

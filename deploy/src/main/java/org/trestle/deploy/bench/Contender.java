@@ -3,21 +3,21 @@ package org.trestle.deploy.bench;
 import java.io.IOException;
 import java.util.List;
 
-/** A server that takes part. Started afresh for each round, and alone on the machine while it is measured. */
+/** A server under test. It is restarted for each round, and no other server runs while it is measured. */
 public interface Contender {
 
-    /** As the table calls it. */
+    /** Returns the name shown in the results table. */
     String name();
 
-    /** Its release, as it says itself. */
+    /** Returns the version that the server reports. */
     String version();
 
-    /** Starts it, and returns when it answers. */
+    /** Starts the server and waits until it responds. */
     void start() throws IOException;
 
-    /** Ends it and everything that it started; nothing when it does not run. */
+    /** Stops the server and all its child processes. Does nothing if it is not running. */
     void stop() throws IOException;
 
-    /** The processes that do its work while it runs. */
+    /** Returns the IDs of the server's running processes. */
     List<Long> processes();
 }

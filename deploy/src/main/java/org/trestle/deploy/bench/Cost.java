@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What processes have used so far, as the kernel counts it in {@code /proc}.
+ * The resource usage of processes, as reported in {@code /proc}.
  *
- * @param cpuMicros time on processors, user and system, in microseconds; the kernel counts in steps of 10,000
- * @param memoryBytes what is in memory now
+ * @param cpuMicros the user and system CPU time so far, with a resolution of 10 ms
+ * @param memoryBytes the current resident memory
  */
 public record Cost(long cpuMicros, long memoryBytes) {
     private static final long TICK_MICROS = 10_000;
@@ -19,7 +19,7 @@ public record Cost(long cpuMicros, long memoryBytes) {
     private static final int SYSTEM_TIME = 12;
     private static final int RESIDENT = 21;
 
-    /** The sum over these processes. */
+    /** Returns the total usage of the given processes. */
     public static Cost of(List<Long> processes) throws IOException {
         long cpu = 0;
         long memory = 0;
@@ -31,7 +31,9 @@ public record Cost(long cpuMicros, long memoryBytes) {
         return new Cost(cpu, memory);
     }
 
-    /** The time of their living threads that have {@code name} in the first 15 characters of theirs. */
+    /**
+     * Returns the CPU time of the live threads that have {@code name} within the first 15 characters of their names.
+     */
     public static long threadMicros(List<Long> processes, String name) throws IOException {
         long cpu = 0;
         for (long process : processes) {
@@ -53,7 +55,9 @@ public record Cost(long cpuMicros, long memoryBytes) {
         }
     }
 
-    /** Those behind the second, which is the program's name in parentheses and may contain anything. */
+    /**
+     * Returns the fields after the second one, which is the program name in parentheses and may contain any character.
+     */
     private static String[] fields(String stat) {
         return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     }

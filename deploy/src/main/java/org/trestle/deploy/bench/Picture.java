@@ -5,12 +5,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Shapes on a ground of its own, so that it can be read on a bright page and on a dark one. Every shape knows the room
- * that it takes.
+ * An SVG image with its own background, so that it is readable on light and dark pages. Every shape has a bounding box.
  */
 public record Picture(String title, int width, int height, List<Shape> shapes) {
 
-    /** How much wider than its own units it is shown where there is room. */
+    /** The ratio of the displayed size to the image's own units, if the page is wide enough. */
     private static final double SHOWN = 1.4;
 
     private static final String STYLE = """
@@ -29,10 +28,10 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
             </style>
             """;
 
-    /** How many there are; they differ in brightness too, for those who do not see all of them. */
+    /** The number of bar colors. They also differ in brightness, for color-blind readers. */
     static final int COLORS = 5;
 
-    /** The room that something takes. */
+    /** A bounding box. */
     public record Box(double left, double top, double right, double bottom) {
 
         boolean overlaps(Box other) {
@@ -40,14 +39,14 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
         }
     }
 
-    /** Something that is drawn. */
+    /** An element of the image. */
     public sealed interface Shape {
         Box box();
 
         String svg();
     }
 
-    /** A line of words that begins at {@code x} or ends there. */
+    /** A line of text that starts or ends at {@code x}. */
     public record Words(int x, int baseline, int size, boolean bold, boolean ends, String words) implements Shape {
         private static final double ASCENT = 0.95;
         private static final double DESCENT = 0.25;
@@ -76,7 +75,7 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
     }
 
     /**
-     * A server's figure.
+     * A bar that shows one server's result.
      *
      * @param color from 0 to {@link #COLORS} - 1
      */
@@ -99,12 +98,12 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
         }
     }
 
-    /** What is to be reached: a stroke that is higher than the bar, with a border that tells it from the bar. */
+    /** A target marker: a vertical line that is taller than the bar, with a border that separates it from the bar. */
     public record Stroke(double middle, int y, int height) implements Shape {
         private static final double HALF = 1.5;
         private static final double BORDER = 1.5;
 
-        /** How far it reaches on either side. */
+        /** The distance from the marker's center to either edge. */
         static final double REACH = HALF + BORDER;
 
         @Override
@@ -129,7 +128,7 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
         }
     }
 
-    /** As a file that browsers show. */
+    /** Returns the image as an SVG document. */
     public String svg() {
         StringBuilder text = new StringBuilder();
         text.append(String.format(

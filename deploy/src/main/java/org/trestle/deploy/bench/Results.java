@@ -7,14 +7,14 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What was measured so far, by workload and server, in the order in which they came first. */
+/** The measurements by workload and server, in insertion order. */
 public final class Results {
 
     /**
-     * One workload.
+     * The results of one workload.
      *
-     * @param samples what each server's runs came to
-     * @param failures why runs came to nothing: the last reason of each server that failed
+     * @param samples the results of each server's runs
+     * @param failures the last failure reason of each server that failed
      */
     public record Row(
             String title,
@@ -24,8 +24,8 @@ public final class Results {
             Map<String, String> failures) {
 
         /**
-         * The run in the middle; of an even number the worse of the two in the middle, for every server alike. Null when
-         * there is none.
+         * Returns the median run, or null if there is none. With an even number of runs, every server gets the worse of
+         * the two middle ones.
          */
         public Workload.@Nullable Sample median(String server) {
             List<Workload.Sample> runs = new ArrayList<>(samples.getOrDefault(server, List.of()));
@@ -51,24 +51,24 @@ public final class Results {
         }
     }
 
-    /** The fact that tells how often each server was measured. */
+    /** The key of the fact that holds the number of rounds. */
     static final String ROUNDS = "rounds";
 
     private final Map<String, Row> rows = new LinkedHashMap<>();
     private final Map<String, String> servers = new LinkedHashMap<>();
     private final Map<String, String> facts = new LinkedHashMap<>();
 
-    /** Keeps what a reader must know of how it was measured, such as "seconds" and "4". */
+    /** Records a fact about the measurement method, such as "seconds" with the value "4". */
     public void note(String fact, Object value) {
         facts.put(fact, value.toString());
     }
 
-    /** What was noted; a question mark when nothing was. */
+    /** Returns a recorded fact, or a question mark if it is missing. */
     public String fact(String name) {
         return facts.getOrDefault(name, "?");
     }
 
-    /** Whether there is such a fact. */
+    /** Returns whether the fact was recorded. */
     public boolean noted(String name) {
         return facts.containsKey(name);
     }
@@ -77,7 +77,7 @@ public final class Results {
         return facts;
     }
 
-    /** How often each server was measured. */
+    /** Returns how many times each server was measured. */
     public int rounds() {
         return Integer.parseInt(facts.getOrDefault(ROUNDS, "1"));
     }
@@ -123,12 +123,12 @@ public final class Results {
         return List.copyOf(rows.values());
     }
 
-    /** The servers' names. */
+    /** Returns the names of the servers. */
     public List<String> servers() {
         return List.copyOf(servers.keySet());
     }
 
-    /** A server's name and release. */
+    /** Returns a server's name and version. */
     String heading(String server) {
         return (server + " " + servers.getOrDefault(server, "")).strip();
     }
@@ -137,7 +137,7 @@ public final class Results {
         return servers;
     }
 
-    /** A table in Markdown; with a last column for what was to be reached, when something was. */
+    /** Returns a Markdown table. If there are targets, they are in the last column. */
     public String table() {
         boolean aims = rows().stream().anyMatch(row -> !row.aims().isEmpty());
         StringBuilder text = new StringBuilder("| |");
@@ -175,7 +175,7 @@ public final class Results {
         return "**" + number(median.value()) + "**" + range + (median.note().isEmpty() ? "" : "<br>" + median.note());
     }
 
-    /** Three digits at most, or as many as stand before the point. */
+    /** Formats a value with at most three digits, or with all its integer digits if there are more. */
     static String number(double value) {
         String format = value >= 100 ? "%.0f" : value >= 10 ? "%.1f" : "%.2f";
         return String.format(Locale.ROOT, format, value);

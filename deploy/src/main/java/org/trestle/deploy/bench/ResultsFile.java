@@ -8,16 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Results as a file: a line for each fact, words with tabs between them. A workload's lines follow it.
+ * Reads and writes results as tab-separated lines. The aim, sample and failed lines belong to the preceding workload.
  *
- * <pre>
- * fact      NAME    VALUE
- * server    NAME    RELEASE
- * workload  TITLE   UNIT
- * aim       SERVER  LIMIT   [OTHER SERVER]...
- * sample    SERVER  VALUE   NOTE
- * failed    SERVER  REASON
- * </pre>
+ * <p>The line formats are {@code fact NAME VALUE}, {@code server NAME RELEASE}, {@code workload TITLE UNIT}, {@code aim
+ * SERVER LIMIT [OTHER SERVER]...}, {@code sample SERVER VALUE NOTE} and {@code failed SERVER REASON}.
  */
 final class ResultsFile {
     private static final String FIRST =
@@ -50,7 +44,7 @@ final class ResultsFile {
         text.append(String.join("\t", words).replace('\n', ' ').stripTrailing()).append('\n');
     }
 
-    /** Fails with the line that is wrong. */
+    /** Reads a results file. The exception for a malformed file names the line. */
     static Results read(Path file) throws IOException {
         List<String> lines = Files.readAllLines(file);
         ResultsFile reader = new ResultsFile();

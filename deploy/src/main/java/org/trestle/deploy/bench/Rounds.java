@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Measures every workload on every server, one server after the other in each round, and writes what came out. */
+/** Runs every workload on every server, one server after another in each round, and writes the results. */
 public final class Rounds {
     private static final int START_SECONDS = 5;
     private static final int REASON_LIMIT = 160;
@@ -18,12 +18,12 @@ public final class Rounds {
     private int expected;
     private int passed;
 
-    /** {@code out} is told each figure as it is measured. */
+    /** @param out receives each result as soon as it is measured */
     public Rounds(PrintStream out) {
         this.out = out;
     }
 
-    /** A server that fails a workload is left out of it in that round, with the reason said. */
+    /** Runs the benchmark. If a server fails a workload, the reason is recorded and the round has no result for it. */
     public <C extends Contender> Results run(List<C> servers, List<? extends Workload<? super C>> workloads, int rounds)
             throws IOException {
         Results results = new Results();
@@ -128,7 +128,7 @@ public final class Rounds {
         return String.format(Locale.ROOT, "%d:%02d min", seconds / 60, seconds % 60);
     }
 
-    /** One line that a table can bear. */
+    /** Returns the failure reason as one short line that is safe in a Markdown table. */
     private static String reason(IOException failed) {
         String said = String.valueOf(failed.getMessage()).replaceAll("[\\s|]+", " ");
         String plain = said.replace("&", "&amp;").replace("<", "&lt;");
@@ -136,9 +136,9 @@ public final class Rounds {
     }
 
     /**
-     * Writes {@code NAME.md} and {@code NAME.svg}, and {@code NAME.tsv}, of which both can be made again.
+     * Writes {@code NAME.md} and {@code NAME.svg}, and {@code NAME.tsv}, from which both can be regenerated.
      *
-     * @param preface what the reader must know of how it was measured, in Markdown
+     * @param preface a description of the method, in Markdown
      */
     public static void write(Path directory, String name, String title, String preface, Results results)
             throws IOException {
@@ -151,7 +151,7 @@ public final class Rounds {
                 "# " + title + "\n\n" + preface + "\n\n![" + title + "](" + name + ".svg)\n\n" + results.table());
     }
 
-    /** What {@link #write} has kept there. */
+    /** Reads the results that {@link #write} has stored. */
     public static Results read(Path directory, String name) throws IOException {
         return ResultsFile.read(directory.resolve(name + ".tsv"));
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The program of a server: started, awaited, and ended with all that it has started itself. */
+/** Starts a server process, waits until it is ready, and stops it together with its children. */
 public final class ServerProcess {
     private static final int START_SECONDS = 60;
     private static final int END_SECONDS = 15;
@@ -21,7 +21,7 @@ public final class ServerProcess {
     private @Nullable Process process;
     private @Nullable Path log;
 
-    /** Starts it; what it says goes to the end of {@code log}. */
+    /** Starts the process and appends its output to {@code log}. */
     public void start(ProcessBuilder builder, Path log) throws IOException {
         this.log = log;
         process = builder.redirectErrorStream(true)
@@ -30,7 +30,7 @@ public final class ServerProcess {
                 .start();
     }
 
-    /** Waits until it listens there; fails when it ended, or after a minute. */
+    /** Waits until the address accepts connections. Throws if the process exits or a minute passes. */
     public void awaitPort(InetSocketAddress address) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
         while (true) {
@@ -45,7 +45,7 @@ public final class ServerProcess {
         }
     }
 
-    /** SIGTERM, then SIGKILL, to it and to all that it started; nothing when it does not run. */
+    /** Sends SIGTERM and then SIGKILL to the process and its descendants. Does nothing if it is not running. */
     public void stop() throws IOException {
         Process running = process;
         if (running == null) {
@@ -60,12 +60,12 @@ public final class ServerProcess {
         ended(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
     }
 
-    /** Its number, while it runs. */
+    /** Returns the process ID, or an empty list if the process is stopped. */
     public List<Long> ids() {
         return process == null ? List.of() : List.of(process.pid());
     }
 
-    /** Runs a program that must succeed, with this input; returns what it said. */
+    /** Runs a program with the given input and returns its output. Throws if the program fails. */
     public static String run(ProcessBuilder builder, String input) throws IOException {
         Process program = builder.redirectErrorStream(true).start();
         String said = talk(program, input);
@@ -82,13 +82,13 @@ public final class ServerProcess {
         return new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** What a program says of its options, however it ends after that; fails when it is not there. */
+    /** Returns a program's help text, regardless of its exit status. Throws if the program is missing. */
     public static String help(String program) throws IOException {
         return talk(
                 new ProcessBuilder(program, "--help").redirectErrorStream(true).start(), "");
     }
 
-    /** What a program says, or an empty text when it is not there or fails. */
+    /** Returns a program's output, or an empty string if it is missing or fails. */
     public static String says(String... command) {
         try {
             return run(new ProcessBuilder(command), "").strip();
@@ -97,7 +97,7 @@ public final class ServerProcess {
         }
     }
 
-    /** Waits so long at most; whether it has ended. */
+    /** Waits at most {@code millis} for the process, and returns whether it has exited. */
     public static boolean ended(Process process, long millis) throws IOException {
         try {
             return process.waitFor(millis, TimeUnit.MILLISECONDS);
@@ -107,7 +107,7 @@ public final class ServerProcess {
         }
     }
 
-    /** Makes a directory, empty even if it was there with something in it. */
+    /** Creates an empty directory, deleting any existing content. */
     public static Path anew(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {

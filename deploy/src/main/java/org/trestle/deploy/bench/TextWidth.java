@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How much room words need in a picture. The reader's own sans-serif letters draw it, so these are the widths of the
- * widest that are common, rounded up: what fits here fits everywhere.
+ * Estimates the width of text in an image. The reader's own sans-serif font is used, so the estimates are rounded up
+ * from the widest common fonts. Text that fits by this estimate fits in all of them.
  */
 final class TextWidth {
     private static final String NARROW = " ijl.,:;'|!()[]/-ftrI";
@@ -15,12 +15,12 @@ final class TextWidth {
     private static final double UPPER_EM = 0.86;
     private static final double OTHER_EM = 0.72;
 
-    /** What letters that are not bold need of that. */
+    /** The width of regular text relative to bold text. */
     private static final double PLAIN = 0.92;
 
     private TextWidth() {}
 
-    /** In the units of {@code size}, the height of the letters. */
+    /** Returns the width in the same unit as the font size. */
     static int width(String words, int size, boolean bold) {
         double ems = words.codePoints().mapToDouble(TextWidth::ems).sum();
         return (int) Math.ceil(ems * size * (bold ? 1 : PLAIN));
@@ -36,7 +36,7 @@ final class TextWidth {
         return Character.isUpperCase(letter) ? UPPER_EM : OTHER_EM;
     }
 
-    /** Lines that are not wider than this; a word that is wider by itself is cut. */
+    /** Wraps text to the given width. A word that is wider than a line is truncated. */
     static List<String> wrap(String words, int size, boolean bold, int width) {
         List<String> lines = new ArrayList<>();
         String line = "";
@@ -55,7 +55,7 @@ final class TextWidth {
         return lines;
     }
 
-    /** The beginning of the words that is not wider than this, with three dots where something is missing. */
+    /** Truncates text to the given width, ending it with an ellipsis if anything was removed. */
     static String cut(String words, int size, boolean bold, int width) {
         if (width(words, size, bold) <= width) {
             return words;

@@ -5,51 +5,51 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that is measured.
+ * One benchmark scenario.
  *
- * @param <C> the servers that can take part
+ * @param <C> the type of server that it can measure
  */
 public interface Workload<C extends Contender> {
 
-    /** What is done, as the table calls it. */
+    /** Returns the title shown in the results table. */
     String title();
 
-    /** What the figure counts, such as "CPU µs/message"; less is better. */
+    /** Returns the unit of the result, such as "CPU µs/message". Lower is better. */
     String unit();
 
-    /** Whether it must find a server that was started a moment ago and has served nobody; it runs in the first round only. */
+    /** Returns whether the workload needs a newly started, unused server. If so, it runs only in the first round. */
     default boolean fresh() {
         return false;
     }
 
-    /** Whether this server takes part. */
+    /** Returns whether the workload applies to this server. */
     default boolean suits(C server) {
         return true;
     }
 
-    /** About how long one run takes; only for the forecast of the whole. */
+    /** Returns the approximate duration of one run. It is used only to estimate the total time. */
     default int seconds() {
         return 15;
     }
 
-    /** What is to be reached, none by default. */
+    /** Returns the performance targets. There are none by default. */
     default List<Aim> aims() {
         return List.of();
     }
 
     /**
-     * Puts the load on a server that runs, and measures.
+     * Applies the load to a running server and measures it.
      *
-     * @throws IOException when a connection is refused, or when something was lost, came twice or out of order
+     * @throws IOException if a connection is refused, or data is lost, duplicated or reordered
      */
     Sample run(C server) throws IOException;
 
     /**
-     * What one run came to.
+     * The result of one run.
      *
-     * @param value in the workload's unit
-     * @param note what else is worth knowing, such as the rate and a percentile
-     * @param side a second figure of the same run, with a row of its own
+     * @param value the result in the workload's unit
+     * @param note additional information, such as the rate and a percentile
+     * @param side a secondary result of the same run, which gets its own row
      */
     record Sample(double value, String note, @Nullable Side side) {
 
@@ -58,7 +58,7 @@ public interface Workload<C extends Contender> {
         }
     }
 
-    /** A second figure, its unit, what else is worth knowing, and what is to be reached. */
+    /** A secondary result, with its unit, additional information and targets. */
     record Side(String unit, double value, String note, List<Aim> aims) {
 
         public Side(String unit, double value, List<Aim> aims) {

@@ -1,6 +1,6 @@
 /**
- * The project's own benchmark: servers times workloads times interleaved rounds, medians, a table and a picture. What is
- * measured is in the packages below; this one knows nothing of protocols and imports nothing of ours.
+ * The benchmark framework. It runs workloads on servers in interleaved rounds and reports the medians as a table and a
+ * chart. The workloads are in the subpackages; this package is protocol independent and imports no other project code.
  */
 @NullMarked
 package org.trestle.deploy.bench;

@@ -285,7 +285,8 @@ final class Person {
         }
         Received answer = next(in);
         while (!answer.name().equals("enabled")) {
-            stanza(answer); // Another user is already sending. Stanzas that precede the answer are not counted for stream management.
+            stanza(answer); // Another user is already sending. Stanzas that precede the answer are not counted for
+            // stream management.
             answer = next(in);
         }
         session = answer.attribute("id");

@@ -8,12 +8,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The memory of idle nodes, hour after hour.
+ * The memory usage of idle nodes over several hours.
  *
- * @param faster how many times as fast as the real one their clocks ran
- * @param lived by their own logs, of the node that lived the shortest
- * @param elections how many there were after the first leader
- * @param mebibytes for each node, its memory at the end of each minute
+ * @param faster the factor by which the nodes' clocks were accelerated
+ * @param lived the shortest uptime of any node, according to its log
+ * @param elections the number of elections after the first one
+ * @param mebibytes for each node, its memory usage at the end of each minute
  */
 record Day(int faster, Duration lived, long elections, List<List<Long>> mebibytes) {
     private static final List<Integer> SHOWN_HOURS = List.of(1, 3, 6, 12, 18);

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import org.trestle.deploy.bench.Cost;
 
-/** {@code deploy/bench day}. */
+/** The entry point of {@code deploy/bench day}. */
 public final class DayBench {
     private static final int MINUTES = 60;
 
@@ -47,7 +47,7 @@ public final class DayBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for what the nodes write, then the options. */
+    /** Arguments: the distribution, a directory for the nodes' data, then the options. */
     public static void main(String[] words) {
         List<String> all = List.of(words);
         Options options;
@@ -59,7 +59,8 @@ public final class DayBench {
             return;
         }
         try {
-            Files.createDirectories(options.output); // what cannot be had is said now, and not after a day
+            Files.createDirectories(
+                    options.output); // Fail now rather than after a day if the directory cannot be created.
             String page =
                     measured(Path.of(words[0]), Path.of(words[1]), options).page();
             System.out.println(page);

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Lets the clocks of a node run faster, and its waits end sooner, by libfaketime. */
+/** Uses libfaketime to accelerate a node's clocks and shorten its waits. */
 final class FastClock {
     private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
 
     private FastClock() {}
 
-    /** What a node needs in its environment; nothing for once as fast. */
+    /** Returns the environment variables for this speed factor. There are none for a factor of 1. */
     static Map<String, String> environment(int times) throws IOException {
         if (times == 1) {
             return Map.of();
@@ -25,16 +25,19 @@ final class FastClock {
                 "+0 x" + times,
                 "FAKETIME_DONT_FAKE_MONOTONIC",
                 "0",
-                // Without it Java's threads wait by the real clock for a time of the fast one.
+                // Without this, Java threads wait on the real clock for a deadline computed from the accelerated one.
                 "FAKETIME_FORCE_MONOTONIC_FIX",
                 "1",
-                // Netty then waits with a timerfd, and not in epoll_pwait2, which libfaketime does not know.
+                // This makes Netty wait on a timerfd instead of in epoll_pwait2, which libfaketime does not intercept.
                 "TRESTLE_JAVA_OPTS",
                 "-Dio.netty.channel.epoll.epollWaitThreshold=0 "
                         + System.getenv().getOrDefault("TRESTLE_JAVA_OPTS", ""));
     }
 
-    /** Removes what libfaketime leaves of processes that have become another program, as a node's script does. */
+    /**
+     * Removes the shared memory files that libfaketime leaves behind when a process calls exec, as the node's launcher
+     * does.
+     */
     static void tidy(List<Long> ended) throws IOException {
         for (long process : ended) {
             Files.deleteIfExists(Path.of("/dev/shm/faketime_shm_" + process));

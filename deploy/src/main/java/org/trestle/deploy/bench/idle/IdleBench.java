@@ -12,7 +12,7 @@ import java.util.NoSuchElementException;
 import java.util.concurrent.locks.LockSupport;
 import org.trestle.deploy.bench.Cost;
 
-/** {@code deploy/bench idle}. */
+/** The entry point of {@code deploy/bench idle}. */
 public final class IdleBench {
     private static final double LEADER_PERCENT = 1.5;
     private static final double OTHER_PERCENT = 0.7;
@@ -20,7 +20,10 @@ public final class IdleBench {
     private static final double READY_SECONDS = 3;
     private static final long MIB = 1 << 20;
 
-    /** A node that has just started still compiles, on processors that it would not share with the next one in real life. */
+    /**
+     * The delay between restarts. A new node is still JIT compiling, on cores that it would not share with the next
+     * node in production.
+     */
     private static final int APART_SECONDS = 10;
 
     private static final int STARTS = 3;
@@ -56,7 +59,7 @@ public final class IdleBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for what the nodes write, then the options. */
+    /** Arguments: the distribution, a directory for the nodes' data, then the options. */
     public static void main(String[] words) throws IOException {
         List<String> all = List.of(words);
         Options options;
@@ -127,7 +130,7 @@ public final class IdleBench {
         }
     }
 
-    /** In seconds, the shortest first. */
+    /** Restarts a node several times and returns the startup times in seconds, in ascending order. */
     private static List<Double> starts(QuietCluster cluster, int node) throws IOException {
         List<Double> starts = new ArrayList<>();
         for (int i = 0; i < STARTS; i++) {

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** Three nodes on 127.0.0.1 to 127.0.0.3, one cluster, with a domain and nobody in it. */
+/** A cluster of three nodes on 127.0.0.1 to 127.0.0.3, with a domain but no users. */
 final class QuietCluster implements AutoCloseable {
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
@@ -68,11 +68,11 @@ final class QuietCluster implements AutoCloseable {
             type(i, "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         for (int i = 0; i < nodes.size(); i++) {
-            restart(i); // as members, like every start but the first
+            restart(i); // Start as a cluster member, as in every start but the first.
         }
     }
 
-    /** Stops a node and starts it; how long it took from its start until it served. */
+    /** Restarts a node and returns the time from its start until it is ready. */
     Duration restart(int node) throws IOException {
         nodes.get(node).stop();
         long seen = count(node, READY);
@@ -82,7 +82,7 @@ final class QuietCluster implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - begun);
     }
 
-    /** Stops all nodes, and starts them at the same moment with new logs and this in their environment. */
+    /** Stops all nodes, then starts them simultaneously with new logs and the given environment. */
     void restartAll(Map<String, String> environment) throws IOException {
         stop();
         for (int i = 0; i < nodes.size(); i++) {
@@ -94,7 +94,7 @@ final class QuietCluster implements AutoCloseable {
         }
     }
 
-    /** Until its log has these words more often than {@code seen}. */
+    /** Waits until the node's log contains the text more than {@code seen} times. */
     private void await(int node, String words, long seen) throws IOException {
         long begun = System.nanoTime();
         while (count(node, words) == seen) {
@@ -151,7 +151,7 @@ final class QuietCluster implements AutoCloseable {
         return ServerProcess.run(builder, "");
     }
 
-    /** What each has used so far. */
+    /** Returns the resource usage of each node so far. */
     List<Cost> costs() throws IOException {
         List<Cost> costs = new ArrayList<>();
         for (ServerProcess node : nodes) {
@@ -160,7 +160,7 @@ final class QuietCluster implements AutoCloseable {
         return costs;
     }
 
-    /** Its place among the nodes; -1 when there is none. */
+    /** Returns the index of the leader, or -1 if there is none. */
     int leader() throws IOException {
         for (int i = 0; i < nodes.size(); i++) {
             if (type(i, "cluster", "status").startsWith("State: LEADER")) {
@@ -174,7 +174,10 @@ final class QuietCluster implements AutoCloseable {
         return nodes.stream().flatMap(node -> node.ids().stream()).toList();
     }
 
-    /** The highest that a log names. Nodes are not asked: a command would cost them memory. */
+    /**
+     * Returns the highest term in the logs. The nodes are not queried, because a command would increase their memory
+     * usage.
+     */
     long term() throws IOException {
         long term = 0;
         for (int i = 0; i < nodes.size(); i++) {
@@ -186,7 +189,7 @@ final class QuietCluster implements AutoCloseable {
         return term;
     }
 
-    /** From the first line of a log to its last; the shortest. */
+    /** Returns the shortest time between the first and the last line of any node's log. */
     Duration lived() throws IOException {
         List<Duration> lived = new ArrayList<>();
         for (int i = 0; i < nodes.size(); i++) {

@@ -1,4 +1,4 @@
-/** What a cluster costs while nobody uses it. */
+/** Measures the resource usage of an idle cluster. */
 @NullMarked
 package org.trestle.deploy.bench.idle;
 

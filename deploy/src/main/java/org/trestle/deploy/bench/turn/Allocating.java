@@ -7,15 +7,17 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** Allocations with authentication: the challenge, the signed request, the socket. */
+/** Measures authenticated allocations: the challenge, the signed request and the opening of the socket. */
 final class Allocating implements Workload<TurnContender> {
     private static final int WARM_UPS = 4;
     private static final int AT_ONCE = 2_000;
 
-    /** The kernel tells CPU time in steps of 10 ms, so that one time would be too short. */
+    /**
+     * The number of measured batches. One batch is too short, because the kernel reports CPU time in steps of 10 ms.
+     */
     private static final int MEASURED = 4;
 
-    /** 20,000 a second on one core. */
+    /** Corresponds to 20,000 allocations per second on one core. */
     private static final double ONE_CORE_MICROS = 50;
 
     @Override
@@ -54,7 +56,7 @@ final class Allocating implements Workload<TurnContender> {
         return new Sample(cpu / (double) count, String.format(Locale.ROOT, "%.0f/s", count / (nanos / 1e9)));
     }
 
-    /** What making the allocations took; ending them is not counted. */
+    /** The cost of creating the allocations, excluding their deletion. */
     private record Opened(long cpuMicros, long nanos) {}
 
     private static Opened open(TurnContender server) throws IOException {

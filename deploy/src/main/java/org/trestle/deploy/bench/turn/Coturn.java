@@ -11,14 +11,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** coturn, a {@code turnserver}: RFC-compliant, one relay thread, the same port range. */
+/** Runs coturn's {@code turnserver} in RFC-compliant mode, with one relay thread and the same port range as Trestle. */
 final class Coturn implements TurnContender {
     private static final int PLAIN = 23478;
     private static final int SECURED = 25349;
 
     private static final Path DEBIAN = Path.of("/usr/bin/turnserver");
 
-    /** The number alone, or with the program's name before it. */
+    /** Matches the version number, optionally preceded by the program name. */
     private static final Pattern RELEASE = Pattern.compile("^(?i:coturn[ -]*|turnserver[ -]*)?v?(\\d+\\.[0-9.]*\\d)");
 
     private static final Pattern IN_USE = Pattern.compile("in use bytes *= *(\\d+)");
@@ -30,10 +30,8 @@ final class Coturn implements TurnContender {
     private final ServerProcess process = new ServerProcess();
 
     /**
-     * A program and what distinguishes it from others.
-     *
-     * @param name as the table calls it
-     * @param directory for what it writes
+     * @param name the name shown in the results table
+     * @param directory the directory for the server's files
      */
     Coturn(Path program, String name, Path directory) throws IOException {
         this.program = program;
@@ -42,7 +40,7 @@ final class Coturn implements TurnContender {
         this.help = ServerProcess.help(program.toString());
     }
 
-    /** The number of a program's release, such as "4.6.1"; empty when it does not run or is something else. */
+    /** Returns the program's version, such as "4.6.1", or an empty string if it does not run or is not coturn. */
     static String release(Path program) {
         String said = ServerProcess.says(program.toString(), "--version");
         Matcher number = RELEASE.matcher(said);
@@ -54,7 +52,10 @@ final class Coturn implements TurnContender {
         return name;
     }
 
-    /** Where it comes from: the name has the release already, because two can take part. */
+    /**
+     * Returns the program's origin. The name already includes the version, because several coturn versions can be
+     * measured.
+     */
     @Override
     public String version() {
         String debian =
@@ -69,7 +70,7 @@ final class Coturn implements TurnContender {
         process.awaitPort(plain());
     }
 
-    /** How it is started. */
+    /** Returns the command line. */
     List<String> command(Keys keys) {
         List<String> words = new ArrayList<>(List.of(
                 program.toString(),
@@ -105,7 +106,7 @@ final class Coturn implements TurnContender {
                 directory.resolve("pid").toString(),
                 "--userdb",
                 directory.resolve("db").toString()));
-        // Newer releases leave both off unless they are told otherwise, and the newest end when they hear of these.
+        // Newer versions disable DTLS and the CLI by default, and the newest ones exit when given these options.
         for (String option : List.of("--no-dtls", "--no-cli")) {
             if (Pattern.compile("(?m)^\\s*" + option + "\\s").matcher(help).find()) {
                 words.add(option);
@@ -124,7 +125,7 @@ final class Coturn implements TurnContender {
         return process.ids();
     }
 
-    /** What the C library says, which a debugger makes it say. */
+    /** Uses a debugger to make the C library report its heap usage. */
     @Override
     public OptionalLong bytesInUse() throws IOException {
         String pid = Long.toString(process.ids().get(0));
@@ -132,7 +133,7 @@ final class Coturn implements TurnContender {
         return inUse(Files.readString(directory.resolve("log")));
     }
 
-    /** The last total in what {@code malloc_stats} has written; empty when there is none. */
+    /** Returns the last total that {@code malloc_stats} has written, or empty if there is none. */
     static OptionalLong inUse(String log) {
         int last = log.lastIndexOf("Total (incl. mmap)");
         Matcher bytes = IN_USE.matcher(log);

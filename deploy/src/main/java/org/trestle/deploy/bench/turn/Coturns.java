@@ -9,13 +9,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Which coturns take part: each program once, whatever it is called, also when two are of one release. */
+/**
+ * Finds the coturn installations to measure. Each executable is used once regardless of its name, even if two have the
+ * same version.
+ */
 final class Coturns {
     private static final String PROGRAM = "turnserver";
 
     private Coturns() {}
 
-    /** Where one is usually: Debian's package first, then what was built here, then what the path has. */
+    /** Returns the executables in the usual locations: Debian's package, then a local build, then the path. */
     static List<Path> usual(String path) {
         return Stream.concat(
                         Stream.of("/usr/bin", "/usr/local/bin"),
@@ -26,10 +29,10 @@ final class Coturns {
     }
 
     /**
-     * Those that take part, in this order.
+     * Returns the servers to measure, in order.
      *
-     * @param usual what may be there; what does not run is left out
-     * @param named what was asked for; fails with {@link IllegalArgumentException} when one is no coturn
+     * @param usual discovered executables; those that do not run are skipped
+     * @param named explicitly requested executables; one that is not coturn causes an {@link IllegalArgumentException}
      */
     static List<Coturn> of(List<Path> usual, List<Path> named, Path scratch) throws IOException {
         Set<Path> programs = new LinkedHashSet<>();

@@ -1,6 +1,8 @@
 package org.trestle.deploy.bench.turn;
 
-/** How long packets were on their way, counted in steps of a microsecond. One thread writes; read it afterwards. */
+/**
+ * A histogram of packet latencies with a resolution of one microsecond. One thread writes it; read it only afterwards.
+ */
 final class Delays {
     private static final int LONGEST_MICROS = 50_000;
 
@@ -16,7 +18,7 @@ final class Delays {
         return total;
     }
 
-    /** So many microseconds are enough for {@code share} of the packets. */
+    /** Returns the latency in microseconds that the fraction {@code share} of the packets did not exceed. */
     int micros(double share) {
         long wanted = (long) Math.ceil(share * total);
         long sum = 0;

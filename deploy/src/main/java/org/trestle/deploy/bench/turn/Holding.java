@@ -8,7 +8,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** What a server keeps in mind for an allocation with a channel; its socket is the kernel's and not counted. */
+/** Measures the memory of an allocation with one channel. The socket is kernel memory and is not counted. */
 final class Holding implements Workload<TurnContender> {
     private static final int WARM_UP = 500;
     private static final int WARM_UPS = 10;
@@ -25,7 +25,7 @@ final class Holding implements Workload<TurnContender> {
         return "kB of process growth";
     }
 
-    /** A server of its own: what an earlier load has left behind would be filled first, and nothing be seen. */
+    /** Requires a new server. Memory left over from an earlier workload would be reused and hide the growth. */
     @Override
     public boolean fresh() {
         return true;
@@ -74,7 +74,7 @@ final class Holding implements Workload<TurnContender> {
         return Cost.of(server.processes()).memoryBytes();
     }
 
-    /** Kilobytes of an allocation. */
+    /** Returns the growth in kilobytes per allocation. */
     private static double each(long before, long after) {
         return (after - before) / KILOBYTE / HELD;
     }

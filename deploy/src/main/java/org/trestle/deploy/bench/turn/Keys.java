@@ -5,7 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** A key and certificate like the one that the relay makes for itself: P-256, so that nobody has cheaper keys. */
+/**
+ * A P-256 key and certificate like those that the relay generates, so that no server benefits from a cheaper key type.
+ */
 record Keys(Path key, Path certificate) {
 
     static Keys in(Path directory) throws IOException {

@@ -2,27 +2,31 @@ package org.trestle.deploy.bench.turn;
 
 import io.netty.buffer.ByteBuf;
 
-/** A client's way to the server: whole messages. Used on the load's event loop only. */
+/**
+ * A client's transport to the server, which carries complete messages. Used only on the load generator's event loop.
+ */
 interface Link {
 
-    /** How clients reach the server. */
+    /** The transport protocol. */
     enum Kind {
         UDP,
         TCP,
         TLS
     }
 
-    /** Takes {@code message} over; it goes out with the next flush. */
+    /** Takes ownership of {@code message} and sends it with the next flush. */
     void send(ByteBuf message);
 
-    /** Whether nothing that was sent is lost on the way. */
+    /** Returns whether the transport guarantees delivery. */
     boolean isReliable();
 
     void flush();
 
     void close();
 
-    /** Who gets what the server sends: one whole message, padding included; it is the caller's again afterwards. */
+    /**
+     * Receives each complete message from the server, including its padding. The caller keeps ownership of the buffer.
+     */
     interface Receiver {
         void received(ByteBuf message);
     }

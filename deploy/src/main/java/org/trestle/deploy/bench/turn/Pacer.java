@@ -12,13 +12,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends packets at a steady rate, one at a time. Its loop never sleeps meanwhile, because it watches a socket that may
- * always be written to: neither a timer nor the waking of the load is part of what is measured. On the load's event
- * loop only.
+ * Sends single packets at a steady rate. It polls a socket that is always writable, so the event loop never sleeps and
+ * neither timer nor wake-up latency affects the measurement. Used only on the load generator's event loop.
  */
 final class Pacer implements EpollIoHandle {
 
-    /** When the load itself was held up for longer than this many packets, they are left out and not sent at once. */
+    /** If the generator falls behind by more than this many packets, it skips the excess instead of sending a burst. */
     private static final int MOST_AT_ONCE = 4;
 
     private final double packetsPerNano;
@@ -34,7 +33,7 @@ final class Pacer implements EpollIoHandle {
         this.packet = packet;
     }
 
-    /** Begins at once; {@code packet} sends one. */
+    /** Starts immediately. {@code packet} sends one packet. */
     static Pacer start(IoEventLoop loop, int packetsPerSecond, Runnable packet) {
         Pacer pacer = new Pacer(packetsPerSecond, packet);
         loop.register(pacer).addListener(done -> {
@@ -55,12 +54,12 @@ final class Pacer implements EpollIoHandle {
         sent = due;
     }
 
-    /** From now on delays are counted here; null: no longer. */
+    /** Sets the histogram that records latencies, or stops recording if it is null. */
     void countIn(@Nullable Delays wanted) {
         delays = wanted;
     }
 
-    /** A packet has come that was sent then. */
+    /** Records the arrival of a packet that was sent at {@code sentNanos}. */
     void arrived(long sentNanos) {
         if (delays != null) {
             delays.add(System.nanoTime() - sentNanos);

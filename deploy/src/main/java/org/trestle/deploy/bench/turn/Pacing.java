@@ -7,7 +7,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** What a relay adds to the time that packets are on their way, when it is far from busy: open loop, one at a time. */
+/** Measures the latency that a lightly loaded relay adds. Packets are sent one at a time in an open loop. */
 final class Pacing implements Workload<TurnContender> {
     private static final int ALLOCATIONS = 50;
     private static final int RATE = 20_000;
@@ -59,7 +59,7 @@ final class Pacing implements Workload<TurnContender> {
             if (with.count() == 0 || without.count() == 0) {
                 throw new IOException("no packets came");
             }
-            // The median of the network and not its own worst, so that a restless machine is held against the relay.
+            // Subtract the network's median rather than its tail, so that host noise counts against the relay.
             double added = Math.max(0, with.micros(0.99) - without.micros(0.5));
             String note = String.format(
                     Locale.ROOT,

@@ -9,18 +9,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * When a Java server stood still, as it says itself: {@code -Xlog:safepoint}.
+ * Reads the pauses of a Java server from its {@code -Xlog:safepoint} output.
  *
- * @param log where it writes that
+ * @param log the safepoint log file
  */
 record Pauses(Path log) {
     private static final Pattern LINE = Pattern.compile("Safepoint \"(\\w+)\".* Total: +(\\d+) ns");
 
-    /** The names that the collectors of OpenJDK 17 and later give to what they stop the program for. */
+    /** Matches the names of the garbage collection safepoints in OpenJDK 17 and later. */
     private static final Pattern COLLECTOR = Pattern.compile(
             "(Gen|G1|Parallel|Serial|Z|XMark|XReloc|XVerify|Shenandoah|CleanClassLoader|PSSystem).*|.*(Collect|GC).*");
 
-    /** One time that it stood still. */
+    /** One safepoint pause. */
     record Pause(String cause, double millis) {
 
         boolean ofTheCollector() {
@@ -28,7 +28,7 @@ record Pauses(Path log) {
         }
     }
 
-    /** The option of the Java that shall be looked at. */
+    /** Returns the JVM option that enables the log. */
     String option() {
         return "-Xlog:safepoint=info:file=" + log + ":uptime";
     }

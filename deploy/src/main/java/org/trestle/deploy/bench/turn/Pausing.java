@@ -8,8 +8,8 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Workload;
 
 /**
- * How long the server stands still at most while it relays. Packets alone give the collector nothing to do, so clients
- * come and go at the same time, and it is told to look at everything whenever some have gone.
+ * Measures the server's longest GC pause while it relays. Packets alone create no garbage, so clients also connect and
+ * disconnect, and a full collection is requested after each batch.
  */
 final class Pausing implements Workload<TurnContender> {
     private static final int ALLOCATIONS = 50;
@@ -33,7 +33,7 @@ final class Pausing implements Workload<TurnContender> {
         return "ms";
     }
 
-    /** A server without a collector has no pauses. */
+    /** Applies only to servers with a garbage collector. */
     @Override
     public boolean suits(TurnContender server) {
         return server.pauses().isPresent();

@@ -24,7 +24,7 @@ import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
 import org.trestle.turn.stun.XorAddress;
 
-/** One client with its allocation, and its peer. On the load's event loop only. */
+/** One TURN client with its allocation and its peer. Used only on the load generator's event loop. */
 final class RelayedClient {
     private static final int CHANNEL = 0x4000;
     private static final int MISMATCH = 437;
@@ -90,12 +90,12 @@ final class RelayedClient {
         };
     }
 
-    /** Asks for an allocation, then for a channel to the peer. */
+    /** Requests an allocation, and then a channel to the peer. */
     void begin() {
         request(StunMethod.ALLOCATE);
     }
 
-    /** Ends the allocation and closes the sockets. */
+    /** Deletes the allocation and closes the sockets. */
     void end() {
         if (relayed != null) {
             request(StunMethod.REFRESH);
@@ -114,7 +114,7 @@ final class RelayedClient {
         }
     }
 
-    /** Opens ways to the server. */
+    /** Opens transports to the server. */
     private interface Links {
         Link open(Link.Receiver receiver) throws IOException;
     }
@@ -141,7 +141,7 @@ final class RelayedClient {
         link.flush();
     }
 
-    /** Sends the request again that has no answer yet, if there is one. */
+    /** Retransmits the unanswered request, if there is one. */
     void repeat() {
         if (unanswered.length > 0) {
             link.send(PooledByteBufAllocator.DEFAULT
@@ -157,7 +157,7 @@ final class RelayedClient {
         }
         StunMessage stun = new StunMessage();
         if (!stun.read(message)) {
-            // A late packet of an earlier load, whose peer had the port that this socket has now.
+            // This is a late packet of an earlier workload, whose peer used the port that this socket has now.
             load.stray();
         } else if (stun.transactionLow() == transaction) {
             answered(stun);
@@ -188,8 +188,7 @@ final class RelayedClient {
         byte[] error = stun.value(AttributeType.ERROR_CODE);
         int code = error == null || error.length < 4 ? 0 : error[2] * 100 + error[3];
         if (code == MISMATCH) {
-            // An allocation of an earlier run had the same address; some servers keep it in mind for a second or
-            // longer.
+            // An allocation of an earlier run used the same address. Some servers retain it for a second or more.
             load.executor().schedule(this::tryAnotherAddress, 1_200, TimeUnit.MILLISECONDS);
             return;
         }
@@ -215,7 +214,7 @@ final class RelayedClient {
         atPeer = load.arrived(payload, payload.readerIndex(), atPeer);
     }
 
-    /** Sends so many packets of {@code size} bytes from the client to the peer. */
+    /** Sends {@code count} packets of {@code size} bytes from the client to the peer. */
     void sendToPeer(int count, int size) {
         int padding = -size & 3;
         for (int i = 0; i < count; i++) {
@@ -227,14 +226,14 @@ final class RelayedClient {
         link.flush();
     }
 
-    /** Sends a packet of {@code size} bytes from the peer to itself, without the server. */
+    /** Sends a packet of {@code size} bytes from the peer to itself, bypassing the server. */
     void sendPastServer(int size) {
         ByteBuf out = PooledByteBufAllocator.DEFAULT.directBuffer(size);
         fill(out, size, ++sentToPeer);
         peer.send(out, self.high(), self.low(), self.port());
     }
 
-    /** Sends so many packets of {@code size} bytes from the peer to the client. */
+    /** Sends {@code count} packets of {@code size} bytes from the peer to the client. */
     void sendToClient(int count, int size) {
         TransportAddress to = relayed;
         if (to == null) {

@@ -12,11 +12,11 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** Packets through 50 allocations with channels. */
+/** Measures the CPU time per packet relayed through 50 allocations with channels. */
 final class Relaying implements Workload<TurnContender> {
     private static final int ALLOCATIONS = 50;
 
-    /** Packets after which the server is warm. */
+    /** The number of packets that completes the warm-up. */
     static final long WARM_PACKETS = 500_000;
 
     private final String title;
@@ -26,10 +26,10 @@ final class Relaying implements Workload<TurnContender> {
     private final Seconds seconds;
     private final double most;
 
-    /** How long the load runs before it is measured, at most, and while it is. */
+    /** The maximum duration of the warm-up, and the duration of the measurement. */
     record Seconds(double warm, double measured) {}
 
-    /** {@code most} is what this relay may need for a packet, in microseconds. */
+    /** @param most Trestle's target, in CPU microseconds per packet */
     Relaying(String title, Link.Kind kind, boolean runs, TurnLoad.Shape shape, Seconds seconds, double most) {
         this.title = title;
         this.kind = kind;

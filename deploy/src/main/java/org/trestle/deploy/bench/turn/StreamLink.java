@@ -16,12 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.Framing;
 
-/** A client over TCP or TLS. */
+/** A client transport over TCP or TLS. */
 final class StreamLink implements Link {
     private final Channel channel;
     private @Nullable List<ByteBuf> early = new ArrayList<>();
 
-    /** Connects; what is sent before it is connected waits. */
+    /** Starts connecting. Messages are queued until the connection is established. */
     StreamLink(EventLoop loop, InetSocketAddress server, @Nullable SslContext tls, Receiver receiver) {
         channel = new Bootstrap()
                 .group(loop)
@@ -75,7 +75,7 @@ final class StreamLink implements Link {
         channel.close();
     }
 
-    /** Cuts the stream into messages. */
+    /** Splits the byte stream into messages. */
     private static final class Frames extends ByteToMessageDecoder {
         private final StreamLink link;
         private final Receiver receiver;

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** This relay, alone: {@code trestle turn --config FILE}. */
+/** Runs Trestle's standalone relay with {@code trestle turn --config FILE}. */
 final class Trestle implements TurnContender {
     static final String NAME = "Trestle";
 
@@ -85,7 +85,7 @@ final class Trestle implements TurnContender {
         return new InetSocketAddress("127.0.0.1", SECURED);
     }
 
-    /** Live objects: those that a full collection leaves. */
+    /** Returns the size of the objects that survive a full collection. */
     @Override
     public OptionalLong bytesInUse() throws IOException {
         Matcher total = TOTAL.matcher(ask("GC.class_histogram"));

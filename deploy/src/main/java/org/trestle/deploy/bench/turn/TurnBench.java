@@ -10,7 +10,7 @@ import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Rounds;
 import org.trestle.deploy.bench.Workload;
 
-/** {@code deploy/bench turn}. */
+/** The entry point of {@code deploy/bench turn}. */
 public final class TurnBench {
     private static final String NAME = "turn";
     private static final String TITLE = "TURN benchmark: CPU, latency and memory";
@@ -45,7 +45,7 @@ public final class TurnBench {
 
     private TurnBench() {}
 
-    /** What the command line says. */
+    /** The command-line options. */
     private static final class Options {
         private int rounds = 3;
         private int seconds = 4;
@@ -73,7 +73,7 @@ public final class TurnBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for what the servers write, then the options. */
+    /** Arguments: the distribution, a directory for the servers' data, then the options. */
     public static void main(String[] words) throws IOException {
         try {
             List<String> all = List.of(words);
@@ -116,7 +116,7 @@ public final class TurnBench {
         return results;
     }
 
-    /** Debian's and a newer one when they are there, and what was named. */
+    /** Returns the installed coturn servers and the explicitly requested ones. */
     private static List<Coturn> coturns(Options options, Path scratch) throws IOException {
         List<Path> named = new ArrayList<>(options.coturns);
         String variable = System.getenv().getOrDefault("COTURN", "");

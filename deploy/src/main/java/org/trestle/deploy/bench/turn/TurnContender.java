@@ -6,24 +6,24 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.trestle.deploy.bench.Contender;
 
-/** A TURN server on loopback that relays to loopback, on one processor core, for one user. */
+/** A TURN server under test. It listens on loopback, relays to loopback, runs on one core and has one user. */
 interface TurnContender extends Contender {
     String USER = "bench";
     String PASSWORD = "secret";
 
-    /** UDP and TCP. */
+    /** Returns the address for UDP and TCP. */
     InetSocketAddress plain();
 
-    /** TLS. */
+    /** Returns the address for TLS. */
     InetSocketAddress secured();
 
-    /** Bytes that are in use for what it has in mind now, without what is free for more; empty when it cannot be told. */
+    /** Returns the heap bytes in use, excluding free space, or empty if they cannot be determined. */
     OptionalLong bytesInUse() throws IOException;
 
-    /** Makes its collector look at everything now, if it has one. */
+    /** Triggers a full garbage collection, if the server has a collector. */
     default void collect() throws IOException {}
 
-    /** When it stood still, if it has a collector that makes it. */
+    /** Returns the server's pause log, if it has a garbage collector. */
     default Optional<Pauses> pauses() {
         return Optional.empty();
     }

@@ -20,8 +20,8 @@ import org.trestle.turn.net.DatagramLoop;
 import org.trestle.turn.net.NetCounters;
 
 /**
- * Clients and peers on one event loop. As many packets as the window says are on their way; each that arrives lets the
- * next one go, so nothing is lost unless the server loses it.
+ * A closed-loop load generator with all clients and peers on one event loop. The window limits the packets in flight,
+ * and each arrival releases the next packet, so any loss is caused by the server.
  */
 final class TurnLoad implements AutoCloseable {
     private static final int SECONDS = 20;
@@ -49,22 +49,22 @@ final class TurnLoad implements AutoCloseable {
     private @Nullable Pacer pacer;
 
     /**
-     * What goes over the lanes.
+     * The traffic pattern.
      *
-     * @param window packets on their way in each direction that is used
-     * @param burst packets of one lane behind each other
-     * @param size bytes of a payload, 24 or more
+     * @param window the packets in flight in each direction that is used
+     * @param burst the number of consecutive packets of one client
+     * @param size the payload size in bytes, at least 24
      */
     record Shape(int window, int burst, int size, boolean toPeer, boolean toClient) {}
 
-    /** @param runs whether the machine's network puts the packets of a lane together, as cards do for bursts */
+    /** @param runs whether the kernel coalesces a client's packets, as network cards do for bursts */
     TurnLoad(boolean runs) {
         this.runs = runs;
         this.group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         this.executor = group.next();
     }
 
-    /** On the same loop as another one, which is closed later. */
+    /** Shares the event loop of {@code other}, which must be closed later than this generator. */
     TurnLoad(TurnLoad other) {
         this.runs = other.runs;
         this.group = null;
@@ -79,7 +79,7 @@ final class TurnLoad implements AutoCloseable {
         return runs;
     }
 
-    /** Makes allocations, and channels in them if wanted; returns when the server has answered all. */
+    /** Creates allocations, optionally with channels, and waits until the server has answered all requests. */
     void open(int count, Link.Kind kind, InetSocketAddress server, @Nullable SslContext tls, boolean withChannels)
             throws IOException {
         on(() -> {
@@ -122,7 +122,7 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    /** Something came that nobody here has asked for. */
+    /** Counts an unexpected packet. */
     void stray() {
         if (++strays > MOST_STRAYS) {
             failed("the server sends what is neither STUN nor ChannelData");
@@ -133,7 +133,7 @@ final class TurnLoad implements AutoCloseable {
         setUp.completeExceptionally(new IOException(why));
     }
 
-    /** Begins to send and goes on until it is closed. */
+    /** Starts sending, and continues until the generator is closed. */
     void start(Shape wanted) throws IOException {
         on(() -> {
             shape = wanted;
@@ -142,7 +142,10 @@ final class TurnLoad implements AutoCloseable {
         executor.scheduleAtFixedRate(this::recover, LOST_AFTER_MILLIS, LOST_AFTER_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** From now on packets of {@code size} bytes go to the peers at this rate, whatever comes back, until it is closed. */
+    /**
+     * Sends packets of {@code size} bytes to the peers at a fixed rate, regardless of arrivals, until the generator is
+     * closed.
+     */
     void pace(int packetsPerSecond, int size, boolean throughServer) throws IOException {
         on(() -> {
             shape = new Shape(0, 1, size, true, false);
@@ -165,7 +168,7 @@ final class TurnLoad implements AutoCloseable {
         pacer = null;
     }
 
-    /** How long the packets of the next seconds are on their way; while {@link #pace} is under way. */
+    /** Records packet latencies for the given time. {@link #pace} must be active. */
     Delays delays(double seconds) throws IOException {
         Delays delays = new Delays();
         countIn(delays);
@@ -182,7 +185,10 @@ final class TurnLoad implements AutoCloseable {
         });
     }
 
-    /** A packet has come; gives its number, the last one of its lane and direction was {@code before}. */
+    /**
+     * Records an arrival and returns its sequence number. {@code before} is the previous number for that client and
+     * direction.
+     */
     long arrived(ByteBuf bytes, int at, long before) {
         long number = bytes.getLong(at);
         if (number <= before) {
@@ -217,7 +223,7 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    /** When nothing has come for a while, what is on its way is lost. */
+    /** Treats the packets in flight as lost if none has arrived since the last check. */
     private void recover() {
         if (delivered.get() == seen) {
             inFlight = 0;
@@ -230,7 +236,7 @@ final class TurnLoad implements AutoCloseable {
         return delivered.get();
     }
 
-    /** Waits until so many packets have come since the start, but not longer than these seconds. */
+    /** Waits until this many packets have arrived in total, or until the timeout. */
     void awaitDelivered(long packets, double seconds) {
         long until = System.nanoTime() + (long) (seconds * 1e9);
         while (delivered.get() < packets && System.nanoTime() < until) {
@@ -246,14 +252,15 @@ final class TurnLoad implements AutoCloseable {
         return disordered.get();
     }
 
-    /** Ends all allocations. */
+    /** Deletes all allocations. */
     @Override
     public void close() throws IOException {
         on(() -> {
             stopPacer();
             shape = new Shape(0, 1, 24, true, true);
         });
-        // Not all at once: what overflows the server's buffer is an allocation that stays, and its address with it.
+        // Delete in batches. A request dropped from the server's full buffer would leave its allocation and address in
+        // use.
         for (int from = 0; from < lanes.size(); from += AT_ONCE) {
             List<RelayedClient> some = lanes.subList(from, Math.min(lanes.size(), from + AT_ONCE));
             on(() -> some.forEach(RelayedClient::end));
@@ -264,7 +271,7 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    /** What happens on the loop. */
+    /** A task for the event loop. */
     private interface Action {
         void run() throws IOException;
     }

@@ -1,6 +1,6 @@
 /**
- * What TURN costs: this relay beside coturn, with a load generator of its own. May import the benchmark's frame, the
- * codec and the datagram sockets of the relay, and netty.
+ * Compares Trestle's TURN relay with coturn, using a dedicated load generator. The package may import the benchmark
+ * framework, the relay's codec and datagram sockets, and Netty.
  */
 @NullMarked
 package org.trestle.deploy.bench.turn;

@@ -3,24 +3,30 @@ package org.trestle.deploy.bench.xmpp;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 
-/** Who has seen whom; each counts once. Told on the load's one thread. */
+/**
+ * Tracks which users have received the presence of which contacts, counting each pair once. Updated on the load
+ * generator's thread.
+ */
 final class Arrivals {
     private final BitSet seen = new BitSet(Friends.COUNT * Friends.COUNT);
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
     private volatile int missing = Friends.COUNT * Friends.CONTACTS;
 
-    /** Everybody has seen each contact. */
+    /** Returns a future that completes when every user has seen every contact. */
     CompletableFuture<Void> complete() {
         return complete;
     }
 
-    /** How many are still to come. */
+    /** Returns the number of outstanding presences. */
     int missing() {
         return missing;
     }
 
-    /** {@code receiver} has read that the account {@code from} is available; a copy, or he himself, is nothing new. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+    /**
+     * Records that {@code receiver} has seen {@code from} become available. Duplicates and a user's own presence are
+     * ignored.
+     */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
     void arrived(int receiver, String from) {
         int sender = from.startsWith("f") ? Integer.parseInt(from, 1, from.length(), 10) : receiver;
         int pair = receiver * Friends.COUNT + sender;

@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Workload;
 
-/** Messages of one kind, and how many times as much they cost as those of another kind, just before. */
+/** Measures one kind of traffic, and its cost relative to another kind that is measured immediately before. */
 final class ComparedTraffic implements Workload<XmppContender> {
     private final Traffic.Kind kind;
     private final Traffic.Kind other;
@@ -41,7 +41,7 @@ final class ComparedTraffic implements Workload<XmppContender> {
                 seconds);
     }
 
-    /** On several nodes each session is known to another node than its own, which goes on with it. */
+    /** Measures the cost of resumption. In a cluster, each resumable session is replicated to a standby node. */
     static ComparedTraffic resumable(Traffic.Seconds seconds) {
         return new ComparedTraffic(
                 Traffic.Kind.RESUMABLE,

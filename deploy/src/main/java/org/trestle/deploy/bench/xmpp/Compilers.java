@@ -4,19 +4,24 @@ import java.io.IOException;
 import java.util.List;
 import org.trestle.deploy.bench.Cost;
 
-/** Java's compilers work once, not for each message; those of three nodes on two busy cores take a minute for it. */
+/**
+ * Waits for JIT compilation, which is a one-time cost rather than a cost per message. Three nodes on two busy cores
+ * need a minute.
+ */
 final class Compilers {
     private static final int LOOK_SECONDS = 4;
     private static final int MOST_SECONDS = 80;
     private static final double QUIET_SHARE = 0.03;
 
-    /** For the reader of the figures. */
+    /** The description of this step for the results page. */
     static final String METHOD = "Message workloads warm up until JIT compilation uses less than "
             + Math.round(100 * QUIET_SHARE) + " % of the server's CPU time, for at most " + MOST_SECONDS + " s more.";
 
     private Compilers() {}
 
-    /** Lets the load go on until they are nearly done; no time passes for a server that has none. */
+    /**
+     * Continues the load until the compilers are almost idle. Returns immediately for a server without a JIT compiler.
+     */
     static void await(XmppLoad load, List<Long> processes) throws IOException {
         for (int seconds = 0; seconds < MOST_SECONDS; seconds += LOOK_SECONDS) {
             long compiling = micros(processes);

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** Debian's ejabberd, with its usual modules and no limits on rates. */
+/** Runs Debian's ejabberd with its usual modules and without rate limits. */
 final class EjabberdContender implements XmppContender {
     private static final int CLIENTS = 27222;
     private static final int COMPONENTS = 27223;
@@ -98,7 +98,7 @@ final class EjabberdContender implements XmppContender {
                   mod_version: {}
                 """, DOMAIN, both, CLIENTS, COMPONENTS, SECRET, HTTP, WEB));
         Path log = directory.resolve("log");
-        // without its control program, which changes the user and cuts the number of files
+        // Bypass ejabberdctl, which switches the user and lowers the limit on open files.
         ProcessBuilder builder = new ProcessBuilder(
                 "erl",
                 "-noinput",
@@ -148,7 +148,7 @@ final class EjabberdContender implements XmppContender {
         acquainted = true;
     }
 
-    /** An Erlang term as its command reads it: who, where, in which group, under which name. */
+    /** Returns a roster as the Erlang term that push_roster reads: user, server, group and name. */
     private static String roster(int number) {
         return Friends.of(number).stream()
                 .map(contact -> "{\"%s\", \"%s\", \"\", \"\"}".formatted(Friends.name(contact), DOMAIN))

@@ -5,9 +5,9 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 
-/** What a client writes on a WebSocket (RFC 6455 5.2), made once and sent often. */
+/** Builds client WebSocket frames (RFC 6455 5.2) that are encoded once and sent repeatedly. */
 final class Frames {
-    /** What turns a connection into one. */
+    /** The HTTP upgrade request. */
     static final String OPENING = "GET /xmpp-websocket HTTP/1.1\r\nHost: " + XmppContender.DOMAIN
             + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
             + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\n\r\n";
@@ -20,7 +20,10 @@ final class Frames {
 
     private Frames() {}
 
-    /** One element, which gets the namespace that a stream would give it; nothing when there is none. */
+    /**
+     * Returns a frame with one element, adding the namespace that a stream would supply. Empty text gives an empty
+     * buffer.
+     */
     static ByteBuf text(ByteBufAllocator allocator, String element) {
         return element.isEmpty()
                 ? Unpooled.EMPTY_BUFFER

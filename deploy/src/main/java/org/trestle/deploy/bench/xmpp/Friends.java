@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Accounts f0, f1, …, each of which knows those next to it in a ring, up to {@value #REACH} in both directions: all
- * subscriptions are {@code both}. No other workload uses them.
+ * The accounts f0, f1, and so on, arranged in a ring. Each has its {@value #REACH} neighbors in both directions as
+ * contacts, with the subscription {@code both}. No other workload uses them.
  */
 final class Friends {
-    /** A smaller number is for a trial run. */
+    /** The number of accounts. A trial run can lower it. */
     static final int COUNT = Integer.getInteger("bench.friends", 1000);
 
     static final int REACH = 25;
     static final int CONTACTS = 2 * REACH;
 
-    /** Asks for the roster of whoever sends it. */
+    /** A roster request. */
     static final String ROSTER = "<iq type='get' id='r'><query xmlns='jabber:iq:roster'/></iq>";
 
     private Friends() {}
@@ -27,7 +27,7 @@ final class Friends {
         return name(number) + "@" + XmppContender.DOMAIN;
     }
 
-    /** Whom this one knows. */
+    /** Returns the numbers of an account's contacts. */
     static List<Integer> of(int number) {
         return IntStream.rangeClosed(1, REACH)
                 .flatMap(i -> IntStream.of(number + i, number - i + COUNT))

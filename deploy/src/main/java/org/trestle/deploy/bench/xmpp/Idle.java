@@ -7,7 +7,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** Clients that are logged in and say nothing. */
+/** Measures the memory of idle, logged-in clients. */
 final class Idle implements Workload<XmppContender> {
     private static final int SETTLE_SECONDS = 5;
 

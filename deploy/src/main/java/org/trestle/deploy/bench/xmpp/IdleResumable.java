@@ -8,7 +8,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** Clients that say nothing, and whose sessions can be resumed: first they are like any other, then each asks for that. */
+/** Measures the memory of idle clients, first without resumption and then after each has enabled it. */
 final class IdleResumable implements Workload<XmppContender> {
     private static final int SETTLE_SECONDS = 5;
     private static final double AIM = 1.2;

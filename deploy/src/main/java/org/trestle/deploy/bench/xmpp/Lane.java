@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages from one stream to another, at most so many under way at once: each that arrives lets the next one go. On the
- * load's one thread.
+ * A message flow from one stream to another with a limited number of messages in flight. Each arrival releases the next
+ * message. Used only on the load generator's thread.
  */
 final class Lane {
     private final LoadStream from;
@@ -16,7 +16,7 @@ final class Lane {
     private long received;
     private boolean open;
 
-    /** @param window how many may be under way */
+    /** @param window the maximum number of messages in flight */
     Lane(LoadStream from, String message, int window, @Nullable Latencies latencies) {
         this.from = from;
         this.message = from.bytes(message);
@@ -29,19 +29,19 @@ final class Lane {
         send(departures.length);
     }
 
-    /** Lets nothing more go; what is under way still counts. */
+    /** Stops sending. Messages in flight are still counted. */
     void shut() {
         open = false;
     }
 
-    /** Sends one now, at its time in a schedule; for rates that are not driven by arrivals. */
+    /** Sends one message now and measures its latency from {@code dueNanos}. Used for open-loop rates. */
     void sendAt(long dueNanos) {
         departures[(int) (sent % departures.length)] = dueNanos;
         sent++;
         from.send(message, 1);
     }
 
-    /** Arrivals at the other end. */
+    /** Records arrivals at the receiver. */
     void arrived(int messages) {
         if (latencies != null) {
             long now = System.nanoTime();

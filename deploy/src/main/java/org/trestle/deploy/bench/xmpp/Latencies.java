@@ -3,7 +3,7 @@ package org.trestle.deploy.bench.xmpp;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
-/** Latencies in a fixed number of buckets, each a sixteenth of a power of two wide. */
+/** A latency histogram with 16 buckets per power of two. */
 final class Latencies {
     private final long[] buckets = new long[64 * 16];
     private long count;
@@ -21,7 +21,7 @@ final class Latencies {
         count = 0;
     }
 
-    /** The upper end of the bucket in which this share of all latencies ends, in milliseconds. */
+    /** Returns the upper bound of the bucket that contains the given quantile, in milliseconds. */
     double percentile(double share) {
         long rank = (long) Math.ceil(share * count);
         long seen = 0;

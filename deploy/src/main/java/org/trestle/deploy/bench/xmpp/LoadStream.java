@@ -22,8 +22,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the load. First it talks: sends, and waits for words. Then it only counts messages as they end, without
- * looking further, or hands over what comes unread, so that the load costs little.
+ * One connection of the load generator. During setup it sends requests and waits for expected text. Afterwards it only
+ * counts closing tags or passes on raw input, which keeps the generator's CPU usage low.
  */
 final class LoadStream extends ChannelInboundHandlerAdapter {
     static final int PATIENCE_SECONDS = 60;
@@ -44,7 +44,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         this.channel = channel;
     }
 
-    /** Connects; {@code 0.0.0.0} as the source lets the system choose. */
+    /** Connects to the address and waits until the connection is established. */
     static LoadStream connect(EventLoopGroup group, Class<? extends Channel> type, InetSocketAddress address)
             throws IOException {
         CompletableFuture<LoadStream> connected = new CompletableFuture<>();
@@ -70,12 +70,12 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         return channel;
     }
 
-    /** Sends text and waits for words in the answer; returns what came up to them, and with them. */
+    /** Sends text and waits for the expected text. Returns the input up to and including the match. */
     String ask(String text, String words) throws IOException {
         return await(asking(text, words), words);
     }
 
-    /** As {@link #ask}, without waiting. */
+    /** Like {@link #ask}, but asynchronous. */
     CompletableFuture<String> asking(String text, String words) {
         CompletableFuture<String> answer = new CompletableFuture<>();
         channel.eventLoop().execute(() -> {
@@ -87,22 +87,25 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         return answer;
     }
 
-    /** Puts TLS below the stream, as its client. */
+    /** Starts TLS as the client. */
     void secure(SslContext tls) {
         channel.eventLoop().execute(() -> channel.pipeline().addFirst(new SslHandler(tls.newEngine(channel.alloc()))));
     }
 
-    /** From now on each text is one message of a WebSocket. */
+    /** Sends all further text as WebSocket messages. */
     void frame() {
         framed = true;
     }
 
-    /** From now on tells how many messages ended in each piece that was read. */
+    /** Starts reporting the number of messages that end in each received buffer. */
     void count(IntConsumer counter) throws IOException {
         count(MESSAGE_END, counter);
     }
 
-    /** From now on tells how often these bytes, which begin with one that is not in them again, came in each piece. */
+    /**
+     * Starts reporting the occurrences of {@code end} in each received buffer. Its first byte must not occur in it
+     * again.
+     */
     void count(byte[] end, IntConsumer counter) throws IOException {
         CompletableFuture<Void> counting = new CompletableFuture<>();
         channel.eventLoop().execute(() -> {
@@ -118,7 +121,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         channel.eventLoop().execute(() -> channel.writeAndFlush(bytes(text)));
     }
 
-    /** Sends text; from now on each piece that is read goes to {@code reader}, which does not keep it. */
+    /** Sends text and passes all further input to {@code reader}, which must not retain the buffer. */
     void say(String text, Consumer<ByteBuf> reader) {
         channel.eventLoop().execute(() -> {
             this.reader = reader;
@@ -126,7 +129,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Writes the same bytes so many times, in one flush; on the loop only. */
+    /** Writes the message repeatedly with one flush. Must be called on the event loop. */
     void send(ByteBuf message, int times) {
         for (int i = 0; i < times; i++) {
             channel.write(message.retainedDuplicate());
@@ -142,7 +145,9 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         channel.close();
     }
 
-    /** Ends the stream as RFC 6120 section 4.4 or RFC 7395 section 3.6 wants it; done when the server has closed the connection too. */
+    /**
+     * Closes the stream (RFC 6120 4.4, RFC 7395 3.6). The future completes when the server has closed the connection.
+     */
     CompletableFuture<Void> end() {
         CompletableFuture<Void> over = new CompletableFuture<>();
         channel.closeFuture().addListener(closed -> over.complete(null));
@@ -176,7 +181,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         int last = in.writerIndex();
         for (int i = in.readerIndex(); i < last; i++) {
             if (matching == 0) {
-                i = in.indexOf(i, last, end[0]); // eight bytes at a time
+                i = in.indexOf(i, last, end[0]); // indexOf compares eight bytes at a time.
                 if (i < 0) {
                     break;
                 }

@@ -13,7 +13,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** Five hundred logins with SCRAM-SHA-1, fifty at a time. */
+/** Measures 500 logins with SCRAM-SHA-1, 50 at a time. */
 final class Logins implements Workload<XmppContender> {
     private static final int LOGINS = 500;
     private static final int AT_ONCE = 50;
@@ -68,7 +68,7 @@ final class Logins implements Workload<XmppContender> {
         }
     }
 
-    /** So many clients that are logged in, each with a resource of its own. */
+    /** Logs in {@code count} clients, each with a different resource. */
     static List<LoadStream> logins(XmppLoad load, XmppContender server, Way way, int count, String resource)
             throws IOException {
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);

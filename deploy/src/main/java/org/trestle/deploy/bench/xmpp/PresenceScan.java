@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds in what a client reads who has become available; on the load's one thread. */
+/** Scans a client's input for available presence. Used only on the load generator's thread. */
 final class PresenceScan implements Consumer<ByteBuf> {
     private static final String START = "<presence";
     private static final Pattern FROM = Pattern.compile("\\sfrom=['\"]([^@'\"/]*)@");
@@ -15,7 +15,7 @@ final class PresenceScan implements Consumer<ByteBuf> {
     private final Consumer<String> available;
     private final StringBuilder rest = new StringBuilder();
 
-    /** {@code available} is told the local part of each that is. */
+    /** @param available receives the local part of each sender of available presence */
     PresenceScan(Consumer<String> available) {
         this.available = available;
     }

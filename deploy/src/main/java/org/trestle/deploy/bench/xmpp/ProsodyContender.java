@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** Debian's Prosody, with its usual modules. */
+/** Runs Debian's Prosody with its usual modules. */
 final class ProsodyContender implements XmppContender {
     private static final int CLIENTS = 26222;
     private static final int COMPONENTS = 26223;
@@ -34,7 +34,7 @@ final class ProsodyContender implements XmppContender {
     @Override
     public void start() throws IOException {
         ServerProcess.anew(directory);
-        // one file a user, in the directory of its domain, as the server itself writes them
+        // Write the accounts in Prosody's own format: one file per user, in the domain's directory.
         Path accounts = Files.createDirectories(directory.resolve("data/bench%2etest/accounts"));
         for (String name : XmppContender.accounts()) {
             Files.writeString(
@@ -110,7 +110,7 @@ final class ProsodyContender implements XmppContender {
 
     @Override
     public void acquaint() {
-        // their files were there before the server
+        // The roster files were written before the server started.
     }
 
     @Override

@@ -3,20 +3,23 @@ package org.trestle.deploy.bench.xmpp;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** A server with a just-in-time compiler is measured as one that has run: what is measured is done before, until it gets no cheaper. */
+/** Warms up a server's JIT compiler by repeating a workload until its cost stops falling. */
 final class Rehearsals {
     private static final int AT_LEAST = 8;
     private static final int SECONDS = 60;
     private static final double AS_CHEAP = 0.95;
 
-    /** Does it once, as fast as the server can; returns what that has cost. */
+    /** Runs the workload once at full speed and returns its CPU time. */
     interface Once {
         double cpuMicros() throws IOException;
     }
 
     private Rehearsals() {}
 
-    /** Until three in a row are not cheaper than what came before, or time is up; returns how many there were. */
+    /**
+     * Repeats the workload until three consecutive runs are no cheaper than earlier ones, or until the timeout. Returns
+     * the number of runs.
+     */
     static int run(Once once) throws IOException {
         long late = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         double least = Double.MAX_VALUE;

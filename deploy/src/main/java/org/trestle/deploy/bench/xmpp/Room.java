@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** People who are logged in, spread evenly over the nodes of a server, and the room in which they meet. */
+/** A room and its logged-in users, who are spread evenly over the server's nodes. */
 final class Room {
     private static final String OPEN =
             "<iq type='set' id='o' to='%s'><query xmlns='http://jabber.org/protocol/muc#owner'>"
@@ -29,13 +29,13 @@ final class Room {
         return people;
     }
 
-    /** The first one enters, and opens the room for the others. */
+    /** Joins with the first user and unlocks the room for the others. */
     void open() throws IOException {
         enter(0);
         people.get(0).ask(OPEN.formatted(jid), "result");
     }
 
-    /** Done when he has heard everything that newcomers are told: the subject is the last of it. */
+    /** Joins with one user and waits for the subject, which is the last stanza that a new occupant receives. */
     void enter(int person) throws IOException {
         people.get(person).ask(presence(person), "<subject");
         people.get(person).ask("", "</message>");

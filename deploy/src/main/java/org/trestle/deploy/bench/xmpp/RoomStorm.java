@@ -9,10 +9,13 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** A conference begins: five hundred people enter one room within ten seconds, at even distances, and each is told of everybody. */
+/**
+ * Simulates the start of a conference: 500 users join one room at even intervals within ten seconds, and each receives
+ * the presence of all others.
+ */
 final class RoomStorm implements Workload<XmppContender> {
     private static final int PEOPLE = 500;
-    /** Who opened the room is there already. */
+    /** The number of presences to deliver. The room's creator has already joined. */
     private static final long PRESENCES = (PEOPLE - 1L) * (PEOPLE + 1);
 
     private static final int PERIOD_MICROS = 20_000;
@@ -76,11 +79,11 @@ final class RoomStorm implements Workload<XmppContender> {
             room.people().get(i).say(room.leaving(i));
         }
         heard.silence();
-        room.people().get(0).say(" "); // who is silent for two minutes is asked whether he is there
+        room.people().get(0).say(" "); // Prevents the ping that a client receives after two idle minutes.
         return micros;
     }
 
-    /** What the server has used when everybody has heard of everybody. */
+    /** Joins with all users and returns the server's CPU time until every presence has been delivered. */
     private static double enter(XmppLoad load, XmppContender server, Room room, Heard heard, long periodMicros)
             throws IOException {
         CompletableFuture<Void> all = heard.await(PRESENCES);
@@ -98,7 +101,7 @@ final class RoomStorm implements Workload<XmppContender> {
         return Cost.of(server.processes()).cpuMicros() - start.cpuMicros();
     }
 
-    /** Counts what all hear; on the load's one thread. */
+    /** Counts the presences that all users receive. Used only on the load generator's thread. */
     private static final class Heard {
         private final XmppLoad load;
         private long count;
@@ -127,7 +130,7 @@ final class RoomStorm implements Workload<XmppContender> {
             return fresh;
         }
 
-        /** Waits until nothing has come for a second. */
+        /** Waits until no presence has arrived for a second. */
         private void silence() throws IOException {
             long[] before = {-1};
             boolean[] quiet = {false};

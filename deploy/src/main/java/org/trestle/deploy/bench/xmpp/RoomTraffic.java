@@ -7,7 +7,10 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** One of two hundred people in a room talks: ten messages are under way, and one is over when everybody has read it. */
+/**
+ * One of 200 occupants sends room messages, with ten in flight. A message is complete when all occupants have received
+ * it.
+ */
 final class RoomTraffic implements Workload<XmppContender> {
     private static final int PEOPLE = 200;
     private static final int WINDOW = 10;
@@ -58,7 +61,7 @@ final class RoomTraffic implements Workload<XmppContender> {
             }
             Traffic.after(load, 1);
             Lane lane = new Lane(room.people().get(0), message(room.jid()), WINDOW, null);
-            int[] readers = new int[WINDOW + 1]; // of each message that is under way
+            int[] readers = new int[WINDOW + 1]; // The number of recipients so far, for each message in flight.
             for (LoadStream reader : room.people()) {
                 long[] read = {0};
                 reader.count(messages -> {
@@ -78,7 +81,8 @@ final class RoomTraffic implements Workload<XmppContender> {
             Traffic.on(load, lane::open);
             for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
                 Traffic.after(load, 60);
-                room.people().forEach(each -> each.say(" ")); // who says nothing for minutes is taken for dead
+                room.people()
+                        .forEach(each -> each.say(" ")); // A client that is silent for minutes would be disconnected.
             }
             Compilers.await(load, server.processes());
             long before = Traffic.on(load, List.of(lane));

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** Certificates like the one that a node makes for itself: P-256, so that no server has cheaper keys than another. */
+/** Creates P-256 certificates like those that a node generates, so that no server benefits from a cheaper key type. */
 final class SelfSignedCertificate {
 
     private SelfSignedCertificate() {}
@@ -34,7 +34,7 @@ final class SelfSignedCertificate {
                 "");
     }
 
-    /** Key and certificate in one file. */
+    /** Writes the certificate and the key to one file. */
     static void join(Path key, Path certificate, Path both) throws IOException {
         Files.writeString(both, Files.readString(certificate) + Files.readString(key));
     }

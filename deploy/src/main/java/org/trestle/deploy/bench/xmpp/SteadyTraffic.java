@@ -9,7 +9,7 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** A thousand messages a second, sent by the clock whether others have arrived or not; latency counts from the clock. */
+/** Sends 1,000 messages per second in an open loop. Latency is measured from the scheduled send time. */
 final class SteadyTraffic implements Workload<XmppContender> {
     private static final int RATE = 1000;
     private static final double AIM = 60;

@@ -14,8 +14,8 @@ import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
 /**
- * Nine o'clock: everybody logs in within ten seconds, at even distances, fetches the roster, sends the first presence, and
- * waits until the presence of each contact has come. Before that it is rehearsed.
+ * Simulates the start of a workday. All users log in at even intervals within ten seconds, fetch their rosters, send
+ * initial presence and wait for the presence of every contact. Warm-up runs precede the measurement.
  */
 final class Storm implements Workload<XmppContender> {
     private static final int PERIOD_MICROS = 10_000;
@@ -76,7 +76,7 @@ final class Storm implements Workload<XmppContender> {
         }
     }
 
-    /** What the server has used when the last presence has come. */
+    /** Logs in all users and returns the server's resource usage when the last presence has arrived. */
     private static Cost storm(XmppLoad load, XmppContender server, long periodMicros) throws IOException {
         Arrivals arrivals = new Arrivals();
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(AT_ONCE);

@@ -10,21 +10,21 @@ import org.trestle.deploy.bench.Aim;
 import org.trestle.deploy.bench.Cost;
 import org.trestle.deploy.bench.Workload;
 
-/** As many messages as the server takes: fifty lanes with ten messages under way in each. */
+/** Measures messages at maximum throughput, with 50 flows that each have ten messages in flight. */
 final class Traffic implements Workload<XmppContender> {
     static final int PAIRS = 50;
     private static final int WINDOW = 10;
 
-    /** Messages from one acknowledgement to the next. */
+    /** The number of messages between acknowledgements. */
     private static final int ASKED = 50;
 
     private static final double OF_TWO_NODES = 2.2;
     static final String BODY = "x".repeat(64);
 
-    /** Asks for a session that can be resumed (XEP-0198 3). */
+    /** Enables a resumable session (XEP-0198 3). */
     static final String ENABLE = "<enable xmlns='urn:xmpp:sm:3' resume='true'/>";
 
-    /** Between whom. */
+    /** The types of sender and receiver. */
     enum Kind {
         CLIENTS("client to client, plain", 8.5),
         RESUMABLE("client to client, resumable sessions", 8.5),
@@ -47,7 +47,7 @@ final class Traffic implements Workload<XmppContender> {
         }
     }
 
-    /** How long the server runs before it is measured, and how long it is measured. */
+    /** The durations of the warm-up and the measurement. */
     record Seconds(int warm, int measured) {
         int all() {
             return warm + measured + 1;
@@ -124,7 +124,7 @@ final class Traffic implements Workload<XmppContender> {
         };
     }
 
-    /** Fifty clients, each writing to one of fifty others. */
+    /** Connects 50 pairs of clients, each with one sender and one receiver. */
     static List<Lane> pairs(
             XmppLoad load, XmppContender server, Way way, @org.jspecify.annotations.Nullable Latencies latencies)
             throws IOException {
@@ -140,7 +140,7 @@ final class Traffic implements Workload<XmppContender> {
         return lanes;
     }
 
-    /** The same with stream management: readers acknowledge what they have read, writers ask what has become of theirs. */
+    /** Like {@link #pairs}, with stream management: receivers send acknowledgements, and senders request them. */
     private static List<Lane> resumable(XmppLoad load, XmppContender server) throws IOException {
         List<Lane> lanes = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
@@ -185,7 +185,7 @@ final class Traffic implements Workload<XmppContender> {
         }
         int[] next = {0};
         component.count(messages -> {
-            // Which lane a message came by is not looked at: each in turn is let go on.
+            // The sender of a message is not parsed, so the flows are credited in turn.
             for (int i = 0; i < messages; i++) {
                 lanes.get(next[0]++ % lanes.size()).arrived(1);
             }
@@ -223,14 +223,14 @@ final class Traffic implements Workload<XmppContender> {
                 "the load");
     }
 
-    /** Lets the load go on for so many seconds. */
+    /** Waits for the given time while the load continues. */
     static void after(XmppLoad load, int seconds) throws IOException {
         CompletableFuture<Void> over = new CompletableFuture<>();
         load.group().next().schedule(() -> over.complete(null), seconds, TimeUnit.SECONDS);
         LoadStream.await(over, "the load", seconds + LoadStream.PATIENCE_SECONDS);
     }
 
-    /** Waits until what was sent has arrived; less is a loss, more is a copy. */
+    /** Waits until all sent messages have arrived. Throws if any were lost or duplicated. */
     static void drained(XmppLoad load, List<Lane> lanes) throws IOException {
         long sent = 0;
         long received = 0;

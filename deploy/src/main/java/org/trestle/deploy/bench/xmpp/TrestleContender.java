@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** One node of this server alone, or several that form a cluster; their data is in a directory that is made anew. */
+/** Runs Trestle as a single node or as a cluster, with a new data directory. */
 final class TrestleContender implements XmppContender {
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
@@ -27,7 +27,7 @@ final class TrestleContender implements XmppContender {
     private final boolean allTraffic;
     private boolean acquainted;
 
-    /** {@code nodes}: 1 to 3. */
+    /** @param nodes the number of nodes, from 1 to 3 */
     TrestleContender(Path distribution, Path directory, int nodes, boolean allTraffic) {
         this.allTraffic = allTraffic;
         this.distribution = distribution;

@@ -2,12 +2,12 @@ package org.trestle.deploy.bench.xmpp;
 
 import java.net.InetSocketAddress;
 
-/** How clients reach a server. */
+/** The transport that clients use. */
 enum Way {
     PLAIN("plain"),
-    /** With STARTTLS on the port of XMPP. */
+    /** STARTTLS on the client port. */
     TLS("TLS"),
-    /** By HTTPS (RFC 7395). */
+    /** WebSocket over HTTPS (RFC 7395). */
     WEB_SOCKET("WebSocket");
 
     private final String title;
@@ -24,7 +24,7 @@ enum Way {
         return this == WEB_SOCKET ? server.webSockets() : server.clients();
     }
 
-    /** To another node, when there is one. */
+    /** Returns the address of another node, if there is one. */
     InetSocketAddress toOther(XmppContender server) {
         return this == WEB_SOCKET ? server.webSockets() : server.otherClients();
     }

@@ -10,7 +10,7 @@ import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Rounds;
 import org.trestle.deploy.bench.Workload;
 
-/** {@code deploy/bench xmpp}. */
+/** The entry point of {@code deploy/bench xmpp}. */
 public final class XmppBench {
     static final String OURS = "Trestle";
     static final String OURS_ON_TWO = "Trestle, two nodes";
@@ -42,7 +42,7 @@ public final class XmppBench {
 
     private XmppBench() {}
 
-    /** What the command line says. */
+    /** The command-line options. */
     private static final class Options {
         private int rounds = 3;
         private int seconds = 4;
@@ -74,7 +74,7 @@ public final class XmppBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for what the servers write, then the options. */
+    /** Arguments: the distribution, a directory for the servers' data, then the options. */
     public static void main(String[] words) throws IOException {
         try {
             List<String> all = List.of(words);

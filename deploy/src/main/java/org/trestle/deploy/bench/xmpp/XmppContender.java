@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import org.trestle.deploy.bench.Contender;
 
 /**
- * An XMPP server with the domain {@value #DOMAIN}, the users u0, u1, … and the {@link Friends}, all with one password, two
- * components, and rooms at {@value #ROOMS}.
+ * An XMPP server under test. It has the domain {@value #DOMAIN}, two components, rooms at {@value #ROOMS}, and the
+ * users u0, u1, and so on plus the {@link Friends}, all with the same password.
  */
 public interface XmppContender extends Contender {
     String DOMAIN = "bench.test";
@@ -18,39 +18,41 @@ public interface XmppContender extends Contender {
     String SECRET = "s3cr3t0000000000Ab1";
     int USERS = 1000;
 
-    /** Where clients connect, plain or with STARTTLS. */
+    /** Returns the address for clients, with or without STARTTLS. */
     InetSocketAddress clients();
 
-    /** Where clients open WebSockets, with TLS. */
+    /** Returns the address for WebSocket clients, with TLS. */
     InetSocketAddress webSockets();
 
-    /** Where components connect, without TLS. */
+    /** Returns the address for components, without TLS. */
     InetSocketAddress components();
 
-    /** Where the receivers connect as clients: another node, when there is one. */
+    /** Returns the address for receiving clients, which is on another node if there is one. */
     default InetSocketAddress otherClients() {
         return clients();
     }
 
-    /** Where clients connect to each node. */
+    /** Returns the client address of every node. */
     default List<InetSocketAddress> clientsOfAll() {
         return List.of(clients());
     }
 
-    /** Where the receivers connect as components. */
+    /** Returns the address for receiving components. */
     default InetSocketAddress otherComponents() {
         return components();
     }
 
-    /** Whether it is measured with all kinds of traffic, or only from client to client. */
+    /** Returns whether the server is measured with all kinds of traffic, rather than only client to client. */
     default boolean takesAllTraffic() {
         return true;
     }
 
-    /** Gives the friends their rosters, if they do not have them yet; called before they log in, and not measured. */
+    /**
+     * Creates the rosters of the {@link Friends} if necessary. This is called before they log in and is not measured.
+     */
     void acquaint() throws IOException;
 
-    /** The local parts of all accounts. */
+    /** Returns the local parts of all accounts. */
     static List<String> accounts() {
         return Stream.concat(
                         IntStream.range(0, USERS).mapToObj(i -> "u" + i),
@@ -58,12 +60,12 @@ public interface XmppContender extends Contender {
                 .toList();
     }
 
-    /** The domain of component 1 or 2. */
+    /** Returns the domain of component 1 or 2. */
     default String component(int number) {
         return "bridge" + number + "." + DOMAIN;
     }
 
-    /** The secret of component 1 or 2. */
+    /** Returns the secret of component 1 or 2. */
     default String secret(int number) {
         return SECRET;
     }

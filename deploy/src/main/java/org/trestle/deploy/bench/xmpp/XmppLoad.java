@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** The clients and components of one measurement, on one thread. */
+/** The load generator of one measurement. All its clients and components run on one thread. */
 final class XmppLoad implements AutoCloseable {
     static final String STREAM = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='" + XmppContender.DOMAIN + "'>";
@@ -54,7 +54,7 @@ final class XmppLoad implements AutoCloseable {
         return group;
     }
 
-    /** A client that is logged in with SCRAM-SHA-1, has bound {@code resource}, and has sent its first presence. */
+    /** Returns a client that has logged in with SCRAM-SHA-1, bound {@code resource} and sent initial presence. */
     LoadStream client(InetSocketAddress server, Way way, int number, String resource) throws IOException {
         LoadStream stream = login(server, way, "u" + number, resource);
         stream.say("<presence/>");
@@ -97,7 +97,9 @@ final class XmppLoad implements AutoCloseable {
         return stream;
     }
 
-    /** A component that is reached; tried again while the server still has the one before it. */
+    /**
+     * Connects a component and waits until it is reachable. Retries while the server still has the previous connection.
+     */
     LoadStream component(XmppContender server, InetSocketAddress address, int number) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(COMPONENT_SECONDS);
         while (true) {
@@ -131,7 +133,10 @@ final class XmppLoad implements AutoCloseable {
         return stream;
     }
 
-    /** Writes to itself until that arrives: a server can accept a component before it sends anything to it. */
+    /**
+     * Sends messages to the component itself until one arrives, because a server may accept a component before it
+     * routes to it.
+     */
     private void reached(LoadStream component, String jid, long until) throws IOException {
         for (int i = 0; System.nanoTime() < until; i++) {
             String hello = "hello" + i;
@@ -161,14 +166,14 @@ final class XmppLoad implements AutoCloseable {
         }
     }
 
-    /** Ends all streams, and waits until the server has ended them too, or for two minutes. */
+    /** Closes all streams and waits up to two minutes for the server to close them too. */
     void endAll() throws IOException {
         List<CompletableFuture<Void>> ends =
                 List.copyOf(streams).stream().map(LoadStream::end).toList();
         LoadStream.await(CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new)), "the end", END_SECONDS);
     }
 
-    /** A server that does not end its streams in time does not spoil what was measured. */
+    /** Releases all connections. A server that is slow to close its streams does not invalidate the measurement. */
     @Override
     public void close() {
         try {

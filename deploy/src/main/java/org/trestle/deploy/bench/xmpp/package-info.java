@@ -1,6 +1,6 @@
 /**
- * Measures XMPP servers: what a message, a login and an idle connection cost them. Uses netty for its clients and nothing
- * of the server, so that every server is measured by the same stranger.
+ * Measures the cost of a message, a login and an idle connection on XMPP servers. The clients use Netty and no server
+ * code, so that every server is measured by the same independent client.
  */
 @NullMarked
 package org.trestle.deploy.bench.xmpp;
