@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three nodes get their certificate from an authority that others have written. */
+/** Three nodes obtain their certificate from an independent ACME server implementation. */
 @Timeout(400)
 final class AcmeIT {
     private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
@@ -42,7 +42,7 @@ final class AcmeIT {
         TestCluster cluster =
                 closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.HEARS_SIGHUP));
         NodeProcess asked = cluster.node(3);
-        // The other way leads to a port where nobody listens, so it cannot be what proved the name.
+        // The other challenge type is directed to a closed port, so it cannot be the one that validates the domain.
         boolean byHttp = challenge.equals("http-01");
         pebble.start(asked.address(), byHttp ? http : 9, byHttp ? 9 : asked.sharedPort());
         for (NodeProcess node : cluster.nodes()) {
@@ -53,7 +53,7 @@ final class AcmeIT {
                     """.formatted(web, http, pebble.directory(), challenge));
         }
         cluster.form();
-        cluster.node(1).hangUp(); // it would look by itself within 20 s
+        cluster.node(1).hangUp(); // Otherwise the node would check within 20 s.
 
         SSLContext client = pebble.client();
         for (NodeProcess node : cluster.nodes()) {

@@ -12,10 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Types commands as the console's programs do, without the cost of a program for each. */
+/** Runs console commands directly over a node's socket, which avoids starting a process for each command. */
 final class AdminSocket {
 
-    /** What a command said, both streams together. */
+    /** A command's exit status and its combined output and error streams. */
     record Answer(int exit, String text) {
         boolean succeeded() {
             return exit == 0;
@@ -24,7 +24,7 @@ final class AdminSocket {
 
     private AdminSocket() {}
 
-    /** Null when no node answers there. */
+    /** Runs a command. Returns null if no node answers. */
     static @Nullable Answer ask(Path directory, String input, String... words) {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));

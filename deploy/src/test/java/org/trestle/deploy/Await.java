@@ -5,16 +5,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for what another process does, which can only be asked for. */
+/** Polls for a condition in another process. */
 final class Await {
-    /** More than anything takes on a machine that is slow or stands still for a while; who waits for what comes loses nothing. */
+    /**
+     * A timeout that suffices even on a slow or briefly paused host. It costs nothing when the condition is met sooner.
+     */
     static final Duration SOON = Duration.ofSeconds(60);
 
     private static final long BETWEEN_NANOS = Duration.ofMillis(25).toNanos();
 
     private Await() {}
 
-    /** The first answer that is not null. */
+    /** Polls until the result is not null, and returns it. */
     static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> question) {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
@@ -29,7 +31,7 @@ final class Await {
         }
     }
 
-    /** Returns how long it took in milliseconds. */
+    /** Polls until the condition holds, and returns the elapsed milliseconds. */
     static long untilTrue(Duration limit, Supplier<String> what, Supplier<Boolean> question) {
         long begun = System.nanoTime();
         until(limit, what, () -> question.get() ? Boolean.TRUE : null);

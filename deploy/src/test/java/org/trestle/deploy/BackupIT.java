@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One file brings a cluster back whose nodes have all lost their disks. */
+/** One backup file restores a cluster whose nodes have all lost their disks. */
 @Timeout(600)
 final class BackupIT {
     private static final String TRESTLE =
@@ -44,7 +44,7 @@ final class BackupIT {
         TestCluster.delete(directory);
     }
 
-    /** With the program, which has files of its own. */
+    /** Uses the real console program, because it reads and writes local files. */
     private static String type(NodeProcess node, String... words) throws IOException, InterruptedException {
         List<String> line = new ArrayList<>(List.of(TRESTLE));
         line.addAll(List.of(words));
@@ -125,7 +125,8 @@ final class BackupIT {
 
         cluster.node(2).type("xmpp", "user", "del", "alice@" + TestCluster.DOMAIN);
         String done = backup(cluster.node(3), "rollback", file, "--force");
-        Files.delete(Path.of(done.replaceAll("(?s).* is in (\\S+), with .*", "$1"))); // what was there before
+        Files.delete(Path.of(done.replaceAll(
+                "(?s).* is in (\\S+), with .*", "$1"))); // The rollback saved the previous state in this file.
         closing.add(TestClient.login(cluster.node(1), "alice", "alice's", "a"));
     }
 }

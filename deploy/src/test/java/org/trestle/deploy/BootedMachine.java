@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.testing.SkipPolicy;
 
-/** A folder with all that is on a machine's disk, in which systemd runs. It has no network but its own loopback address. */
+/** A root file system in which systemd runs as a container. Its only network interface is its own loopback. */
 final class BootedMachine implements AutoCloseable {
     private final Process machine;
     private final Path log;
@@ -22,7 +22,7 @@ final class BootedMachine implements AutoCloseable {
         this.log = log;
     }
 
-    /** Null, with the reason in the output, where systemd cannot be started. */
+    /** Boots the container. Prints the reason and returns null if systemd cannot be started. */
     static @Nullable BootedMachine boot(Path disk, Path log) throws IOException {
         if (!Programs.has("systemd-nspawn")) {
             SkipPolicy.skipPart("systemd-nspawn", "the program is not installed");
@@ -44,7 +44,7 @@ final class BootedMachine implements AutoCloseable {
         return booted;
     }
 
-    /** What to put before a command so that it runs there. */
+    /** Returns the command prefix that runs a command in the container. */
     List<String> wrapper() {
         return machine.descendants()
                 .filter(each -> each.info().command().orElse("").endsWith("/systemd"))

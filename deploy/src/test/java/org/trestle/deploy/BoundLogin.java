@@ -23,7 +23,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
-/** A login that binds itself to the TLS channel (SCRAM-SHA-256-PLUS), which Smack cannot do with such certificates. */
+/** A login with TLS channel binding (SCRAM-SHA-256-PLUS), which Smack does not support with the nodes' certificates. */
 final class BoundLogin implements AutoCloseable {
     private static final String OPEN = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='trestle.test'>";
@@ -37,7 +37,7 @@ final class BoundLogin implements AutoCloseable {
         this.socket = socket;
     }
 
-    /** Connects with STARTTLS as far as the list of mechanisms. */
+    /** Connects and negotiates STARTTLS, stopping before authentication. */
     static BoundLogin connect(NodeProcess node) throws IOException, GeneralSecurityException {
         BoundLogin login = new BoundLogin(new Socket(node.address(), node.clientPort()));
         login.socket.setSoTimeout(60_000);
@@ -50,17 +50,18 @@ final class BoundLogin implements AutoCloseable {
         return login;
     }
 
-    /** The server's certificate as the client sees it. */
+    /** Returns the certificate that the server presented. */
     byte[] certificate() throws IOException, GeneralSecurityException {
         X509Certificate certificate =
                 (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
         return certificate.getEncoded();
     }
 
-    /** Logs in; returns what the server says in the end. {@code certificate}: what the login is bound to. */
+    /** Logs in with a binding to {@code certificate}, and returns the server's final response. */
     String login(String user, String password, byte[] certificate) throws Exception {
         say(OPEN, "</stream:features>");
-        // By hand: what the server says first has an attribute more than many libraries sign (RFC 5802 5.1, XEP-0474).
+        // SCRAM is implemented here because the server-first message has an extension that many libraries omit from the
+        // signature (RFC 5802 5.1, XEP-0474).
         String header = "p=tls-server-end-point,,";
         String bare = "n=" + user + ",r=" + new BigInteger(128, new SecureRandom()).toString(36);
         String answer = say(
@@ -88,7 +89,7 @@ final class BoundLogin implements AutoCloseable {
         String last = base64((unproved + ",p=" + base64(proof)).getBytes(UTF_8));
         String end = say("<response" + SASL + ">" + last + "</response>", "</success>", "</failure>");
         if (end.contains("</success>")) {
-            // Nor does a server get away with not knowing the password.
+            // The server must also prove that it knows the password.
             byte[] expected = hmac(hmac(salted, "Server Key".getBytes(UTF_8)), signed);
             assertEquals("v=" + base64(expected), plain(SUCCESS, end));
         }

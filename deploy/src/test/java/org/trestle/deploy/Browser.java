@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
 
-/** A browser without a screen, told what to do as W3C WebDriver has it; its camera and microphone are made up. */
+/** A headless browser with a fake camera and microphone, controlled through W3C WebDriver. */
 final class Browser implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(200);
     private static final Pattern PORT = Pattern.compile("started successfully on port ([0-9]+)");
@@ -39,7 +39,7 @@ final class Browser implements AutoCloseable {
             "--allow-loopback-in-peer-connection",
             "--ignore-certificate-errors",
             "--autoplay-policy=no-user-gesture-required",
-            "--disable-features=WebRtcHideLocalIpsWithMdns,BackForwardCache"); // whoever leaves a page has left it
+            "--disable-features=WebRtcHideLocalIpsWithMdns,BackForwardCache"); // Leaving a page must unload it.
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Process driver;
@@ -51,7 +51,9 @@ final class Browser implements AutoCloseable {
         this.base = base;
     }
 
-    /** As {@link #start}; a browser that is there but does not start is this machine's matter, and skips the test. */
+    /**
+     * Like {@link #start}, but skips the test if the installed browser does not start, which is a problem of the host.
+     */
     static Browser startOrSkip(Path directory) {
         try {
             return start(directory);
@@ -74,12 +76,12 @@ final class Browser implements AutoCloseable {
         return browser;
     }
 
-    /** A driver that nobody listens to would stop at a full pipe. */
+    /** Discards the driver's output, because a full pipe would block it. */
     private static void drain(BufferedReader said) {
         try {
             while (said.readLine() != null) {}
         } catch (IOException ended) {
-            return; // the driver has ended
+            return; // The driver has exited.
         }
     }
 
@@ -119,7 +121,7 @@ final class Browser implements AutoCloseable {
         post(session + "/url", json -> json.writeStringField("url", url));
     }
 
-    /** Runs a script whose last argument is told its result, which is a text. */
+    /** Runs an asynchronous script and returns the string that it passes to its last argument, a callback. */
     String call(String script, String... arguments) throws IOException {
         String answer = post(session + "/execute/async", json -> {
             json.writeStringField("script", script);
@@ -163,7 +165,7 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** The first text of this name, at any depth. */
+    /** Returns the first string field with this name, at any depth. */
     private static String field(String text, String name) throws IOException {
         try (JsonParser json = new JsonFactory().createParser(text)) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {

@@ -7,23 +7,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the browsers of a call noted while nodes were killed, as {@code record.mjs} has it: a line for each thing with its time, the
- * guest, and what it is.
+ * The events that the browsers of a call logged while nodes were killed. {@code record.mjs} writes one line per event,
+ * with the time, the guest and the event type.
  */
 final class CallRecord {
-    /** Sound and picture that come through another relay, or a session that goes on, belong to what was killed so long before. */
+    /** The events attributed to a kill start this long before it. */
     private static final long BEFORE_MILLIS = 1000;
 
     private final List<Kill> kills = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
 
-    /** A node that was killed, and when; times are those of the system's clock. */
+    /** A killed node and the wall-clock time of the kill. */
     record Kill(String node, String relay, long at) {}
 
-    /** @param words what it is, and its figures */
+    /** @param words the arguments of the event */
     private record Note(long at, String guest, String what, List<String> words) {}
 
-    /** What came to a guest, in bytes, since the moment before. */
+    /** The bytes that a guest received since the previous sample. */
     record Came(long at, long bytes) {}
 
     void killed(NodeProcess node) {
@@ -46,19 +46,22 @@ final class CallRecord {
         return notes.stream().map(Note::guest).distinct().sorted().toList();
     }
 
-    /** How often a guest's browser noted this. */
+    /** Returns how often a guest's browser logged this event. */
     long count(String guest, String what) {
         return notes.stream()
                 .filter(note -> note.guest().equals(guest) && note.what().equals(what))
                 .count();
     }
 
-    /** How long after a node's death a guest's session went on with another one, in milliseconds; -1 when it was not with this one. */
+    /**
+     * Returns the milliseconds from a kill until the guest resumed its session, or -1 if the session was not on that
+     * node.
+     */
     long resumed(Kill kill, String guest) {
         return first(kill, since(kill, guest, "resumed"));
     }
 
-    /** How long after a node's death a guest took relays of others, in milliseconds; -1 when he had them already. */
+    /** Returns the milliseconds from a kill until the guest switched to other relays, or -1 if it did not need to. */
     long rerouted(Kill kill, String guest) {
         return first(
                 kill,
@@ -75,7 +78,7 @@ final class CallRecord {
                 .orElse(-1);
     }
 
-    /** The longest time in which a guest got no more sound, or no more of a picture, in milliseconds. */
+    /** Returns the longest interruption of a guest's audio or video, in milliseconds. */
     long gap(Kill kill, String guest) {
         List<Note> media = since(kill, guest, "media");
         return Math.max(gap(kill, media, 0), gap(kill, media, 1));
@@ -88,7 +91,7 @@ final class CallRecord {
         for (Note note : media) {
             long now = Long.parseLong(note.words().get(kind));
             worst = Math.max(worst, note.at() - last);
-            last = now > bytes ? note.at() : last; // a session that begins anew counts from 0
+            last = now > bytes ? note.at() : last; // A new session counts from 0.
             bytes = now;
         }
         return worst;
@@ -107,7 +110,7 @@ final class CallRecord {
         return came;
     }
 
-    /** Until the next node is killed. */
+    /** Returns the guest's events between this kill and the next one. */
     private List<Note> since(Kill kill, String guest, String what) {
         int next = kills.indexOf(kill) + 1;
         long end = next < kills.size() ? kills.get(next).at() - BEFORE_MILLIS : Long.MAX_VALUE;

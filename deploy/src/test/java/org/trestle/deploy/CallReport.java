@@ -12,7 +12,7 @@ import org.trestle.deploy.CallRecord.Kill;
 record CallReport(CallRecord record) {
     private static final int DRAWN = 3;
 
-    /** A line for each node that was killed. */
+    /** Returns a table with one row per killed node. */
     String table() {
         List<String> guests = record.guests();
         StringBuilder text = new StringBuilder("| Killed node |");

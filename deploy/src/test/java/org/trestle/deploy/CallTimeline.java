@@ -6,7 +6,10 @@ import org.trestle.deploy.CallRecord.Came;
 import org.trestle.deploy.CallRecord.Kill;
 import org.trestle.deploy.bench.Picture;
 
-/** A call as a picture, while each node dies: for each guest a bar for what came in a tenth of a second. Twice the usual is as high as it gets. */
+/**
+ * Draws a call while each node is killed. Each bar shows the bytes that a guest received in 100 ms, capped at twice the
+ * usual amount.
+ */
 record CallTimeline(CallRecord record) {
     private static final int BEFORE_MILLIS = 1000;
     private static final int AFTER_MILLIS = 5000;

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.deploy.bridge.BridgeTraffic;
 
 /**
- * Guests on different nodes see and hear each other through the relays, also when each node dies in turn; the steps are in {@code
- * src/test/javascript/calls.mjs}. With {@code -Dtrestle.measured=DIR} it writes what that meant for them, and with {@code
- * -Dtrestle.kills=N} more nodes die.
+ * Guests on different nodes exchange audio and video through the relays, also while each node is killed in turn. The
+ * steps are in {@code src/test/javascript/calls.mjs}. {@code -Dtrestle.measured=DIR} writes a report, and
+ * {@code -Dtrestle.kills=N} sets the number of kills.
  */
 @Timeout(1200)
 final class CallsIT {
     private static final String MEASURED = System.getProperty("trestle.measured");
 
-    /** Figures are of nodes as operators have them, not of the patient ones of tests. */
+    /** Published measurements use the default timing rather than the longer timeouts of tests. */
     private static final String USUAL_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
     @TempDir

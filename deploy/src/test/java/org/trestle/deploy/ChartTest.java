@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The chart, rendered by Helm, is what Kubernetes understands. */
+/** Checks that the chart, rendered by Helm, consists of valid Kubernetes objects. */
 @Timeout(300)
 final class ChartTest {
     private static final Path HELM = Path.of("target/helm");
@@ -25,14 +25,14 @@ final class ChartTest {
     @TempDir
     Path folder;
 
-    /** As a release has it. */
+    /** Copies the chart and fills in the version, as a release does. */
     @BeforeEach
     void copy() throws Exception {
         assumeTrue(Files.exists(HELM), "skipped: Maven has not fetched Helm (mvn process-test-resources)");
         Shell.run("cp", "-r", "src/helm", folder.resolve("chart").toString());
         Path about = folder.resolve("chart/Chart.yaml");
         Files.writeString(about, Files.readString(about).replace("${project.version}", "1.0.0"));
-        // What is made once only is not shown when a chart is rendered.
+        // Remove the hook annotation, because hooks are omitted from the rendered output.
         Path once = folder.resolve("chart/templates/certificate.yaml");
         Files.writeString(once, Files.readString(once).replace("helm.sh/hook: pre-install", "shown: here"));
     }
@@ -51,7 +51,7 @@ final class ChartTest {
         return Stream.of(LEAST, values).flatMap(Stream::of).toArray(String[]::new);
     }
 
-    /** Fails when an object has a field that Kubernetes does not know, one of the wrong type, or lacks one. */
+    /** Fails if an object has an unknown field, a field of the wrong type, or a missing field. */
     private void isUnderstood(String rendered) throws Exception {
         Path manifests = Files.writeString(folder.resolve("chart.yaml"), rendered);
         Path types = Files.writeString(folder.resolve("chart.ts"), NpmTool.script("manifests.mjs", manifests.toFile()));

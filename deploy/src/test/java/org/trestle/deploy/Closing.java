@@ -3,7 +3,7 @@ package org.trestle.deploy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What a test opened, closed in reverse order whatever happens. */
+/** Closes a test's resources in reverse order, ignoring failures. */
 final class Closing implements AutoCloseable {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
@@ -18,7 +18,7 @@ final class Closing implements AutoCloseable {
             try {
                 open.pop().close();
             } catch (Exception alreadyGone) {
-                // the other side was killed, which is what such a test is about
+                // The peer was killed, which is expected in these tests.
             }
         }
     }

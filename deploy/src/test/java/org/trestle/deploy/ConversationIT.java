@@ -43,7 +43,7 @@ import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeVerdict;
 import org.trestle.turn.probe.RelayProbe;
 
-/** People and call bridges on different nodes of a healthy cluster. */
+/** Tests users and call bridges on different nodes of a healthy cluster. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(240)
 final class ConversationIT {
@@ -271,7 +271,7 @@ final class ConversationIT {
     void bridgesTalkToEachOtherAndToPeopleAndHearNothingElse() throws Exception {
         TestClient alice = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "one"));
         TestComponent cb1 = closing.add(bridge(2, "cb1", secret1));
-        TestComponent cb2 = closing.add(bridge(2, "cb2", secret2)); // the same port of the same node
+        TestComponent cb2 = closing.add(bridge(2, "cb2", secret2)); // Both use the same port of the same node.
         cb1.message("cb2.trestle.test", "m1", "bridge to bridge");
         assertEquals("cb1.trestle.test", cb2.awaitText("bridge to bridge").from());
         alice.message("conference@cb1.trestle.test", "person to bridge");
@@ -324,8 +324,8 @@ final class ConversationIT {
 
     @Test
     void theNewestConnectionOfABridgeIsActiveAndTheOlderOneStandsBy() throws Exception {
-        String secret =
-                cluster.addBridge("cb4"); // its own: what is sent again and again may come after this test's end
+        String secret = cluster.addBridge(
+                "cb4"); // Use a separate bridge, because repeated messages may arrive after this test has ended.
         TestComponent cb2 = closing.add(bridge(3, "cb2", secret2));
         TestComponent older = closing.add(bridge(1, "cb4", secret));
         TestComponent newer = closing.add(bridge(2, "cb4", secret));

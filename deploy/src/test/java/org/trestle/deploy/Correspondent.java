@@ -15,8 +15,8 @@ import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Somebody who writes to others all the time over direct TLS, has each message acknowledged (XEP-0198), and goes on at the
- * next node when a connection ends or says nothing for some seconds.
+ * A user who continuously sends messages over direct TLS and requests an acknowledgement for each (XEP-0198). It
+ * reconnects to the next node when its connection ends or is silent for a few seconds.
  */
 final class Correspondent implements AutoCloseable {
     private static final int SILENCE_MILLIS = 5_000;
@@ -36,7 +36,7 @@ final class Correspondent implements AutoCloseable {
     private volatile boolean closed;
     private int next;
 
-    // Of the connection that is open; guarded by this.
+    // The state of the current connection, guarded by this.
     private @Nullable Socket socket;
     private boolean ready;
     private final Queue<Letters.Letter> unacknowledged = new ArrayDeque<>();
@@ -62,7 +62,7 @@ final class Correspondent implements AutoCloseable {
         return ready;
     }
 
-    /** Writes one message when it is connected. */
+    /** Sends one message if the client is connected. */
     void write(String to) {
         synchronized (this) {
             if (!ready) {
@@ -85,7 +85,7 @@ final class Correspondent implements AutoCloseable {
         synchronized (this) {
             if (ready) {
                 try {
-                    send("</stream:stream>"); // in order, so that nothing comes again
+                    send("</stream:stream>"); // Close gracefully, so that nothing is redelivered.
                 } catch (IOException lost) {
                     drop();
                 }
@@ -103,7 +103,7 @@ final class Correspondent implements AutoCloseable {
             try {
                 converse(node);
             } catch (IOException | XMLStreamException ended) {
-                // which is what such a run is about; the next node is tried
+                // Failures are expected in these tests. Try the next node.
             }
             synchronized (this) {
                 drop();
@@ -202,14 +202,14 @@ final class Correspondent implements AutoCloseable {
 
     private void await(XMLStreamReader in, String wanted) throws XMLStreamException, IOException {
         while (in.next() != XMLStreamConstants.START_ELEMENT) {
-            // the XML declaration and white space
+            // Skip the XML declaration and white space.
         }
         if (!in.getLocalName().equals(wanted)) {
             throw new IOException("expected " + wanted + ", got " + in.getLocalName());
         }
     }
 
-    /** To the end of the element that has begun. */
+    /** Skips to the end of the current element. */
     private static void skip(XMLStreamReader in) throws XMLStreamException {
         for (int depth = 1; depth > 0; ) {
             int event = in.next();
@@ -238,7 +238,7 @@ final class Correspondent implements AutoCloseable {
             try {
                 open.close();
             } catch (IOException alreadyGone) {
-                // nothing is left to close
+                // The socket is already closed.
             }
         }
     }

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Chat at twenty messages a second with somebody whose node is cut off: each message is delivered, stored or returned.
- * Skipped where namespaces are not permitted.
+ * Chats at 20 messages per second with a user whose node is partitioned. Each message must be delivered, stored or
+ * returned. Skipped if network namespaces are not permitted.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(400)
@@ -31,14 +31,14 @@ final class CutOffIT {
     private static final int MESSAGES = 120;
     private static final long EVERY_MILLIS = 50;
 
-    /** Those that were taken within the last second before the cut, whose acknowledgement was lost, come twice. */
+    /** Messages handled in the last second before the partition are duplicated if their acknowledgement was lost. */
     private static final int TWICE = 20;
 
     private final Closing closing = new Closing();
     private Namespaces network;
     private TestCluster cluster;
 
-    /** A way to cut a node off, and to connect it again. */
+    /** Partitions a node or reconnects it. */
     private interface Cut {
         void apply(int node, boolean cut) throws IOException, InterruptedException;
     }
@@ -67,7 +67,10 @@ final class CutOffIT {
         nothingVanishes((node, cut) -> network.cable(node, !cut));
     }
 
-    /** Refused connections look like those to a dead process, and the node serves on until its lease is over. */
+    /**
+     * To the other nodes, refused connections look like a dead process, but the node serves clients until its lease
+     * expires.
+     */
     @Test
     void aFirewallRejects() throws Exception {
         int port = cluster.node(1).clusterPort();
@@ -137,7 +140,7 @@ final class CutOffIT {
         try {
             from.messageWithId(to, id);
         } catch (Exception closed) {
-            // its node has fenced itself: what was not sent is not missed
+            // The node has fenced itself. A message that was not sent does not count as lost.
         }
     }
 

@@ -16,19 +16,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node that may open no more files keeps serving those it has, says so, does not spin, and goes on when it can. */
+/**
+ * A node that runs out of file descriptors keeps serving its clients, logs the problem, does not spin, and recovers.
+ */
 @Timeout(600)
 final class DescriptorsIT {
     private static final String EXHAUSTED = "cannot accept connections on .*:%d:";
     private static final String TAKEN_AGAIN = "accepting connections again on .*:%d$";
 
-    /** What the node may open; when nobody is connected it needs less than half of that. */
+    /** The node's descriptor limit. An idle node uses less than half of it. */
     private static final int LIMIT = 500;
 
-    /** Connections that it cannot take any more. */
+    /** The number of connections beyond the limit. */
     private static final int BEYOND = 20;
 
-    /** As many connections come from one address: fewer than it may have that say nothing. */
+    /** The connections per source address, which must stay below the limit on unauthenticated connections. */
     private static final int FROM_ONE_ADDRESS = 80;
 
     private final Closing closing = new Closing();
@@ -85,7 +87,8 @@ final class DescriptorsIT {
         exchange(carol, bob, "afterwards");
         node.awaitLogged(TAKEN_AGAIN.formatted(node.clientPort()), Await.SOON);
         exchange(alice, bob, "still");
-        // On a slow machine those who said nothing have gone by now, and it begins anew with each that takes a place.
+        // On a slow host the idle connections have timed out by now, and each newly accepted one can exhaust the
+        // descriptors again.
         Await.untilTrue(
                 Await.SOON, () -> "each time is over:\n" + node.tail(), () -> logged(EXHAUSTED) == logged(TAKEN_AGAIN));
         assertTrue(logged(EXHAUSTED) <= 2 * BEYOND, () -> "said once each time:\n" + node.tail());
@@ -108,7 +111,7 @@ final class DescriptorsIT {
         }
     }
 
-    /** In some second soon the node uses less than half of a processor: whoever spins has no such second. */
+    /** Waits for a second in which the node uses less than half a core. A spinning node never has one. */
     private void awaitRest() {
         long[] last = {System.nanoTime(), cpu().toNanos()};
         Await.untilTrue(Await.SOON, () -> "a second in which " + node.name() + " is quiet", () -> {

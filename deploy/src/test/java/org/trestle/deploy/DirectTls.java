@@ -13,7 +13,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** Sockets that speak TLS from the first byte, offer one protocol (RFC 7301), and take any certificate. */
+/** Creates direct TLS sockets that offer one ALPN protocol (RFC 7301) and accept any certificate. */
 final class DirectTls extends SocketFactory {
     private final String protocol;
     private final SSLContext context;

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An operator who knows nothing asks three nodes what is wrong, breaks one thing after the other, and is told each time. */
+/** Introduces one fault after another in a cluster of three nodes, and checks that the doctor command names each. */
 @Timeout(600)
 final class DoctorIT {
-    /** Until a cause shows; the machine of a test may stand still meanwhile. */
+    /** The time allowed for a cause to be reported. The test host may pause meanwhile. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final Closing closing = new Closing();
@@ -50,7 +50,7 @@ final class DoctorIT {
         return Objects.requireNonNull(node.ask(words), () -> node + " answers:\n" + node.tail());
     }
 
-    /** Waits until the first line says this: alarms are looked for every few seconds. */
+    /** Waits until the first line contains the cause. Alarms are evaluated only every few seconds. */
     static void first(NodeProcess node, String cause) {
         Await.untilTrue(
                 PATIENCE,
@@ -63,7 +63,10 @@ final class DoctorIT {
                         .contains(cause));
     }
 
-    /** At least once in {@link #PATIENCE}: a doctor that waits too long for those who are gone does so each time. */
+    /**
+     * One timely answer within {@link #PATIENCE} suffices, because a doctor that waits too long for failed nodes does
+     * so every time.
+     */
     private static void answersInTime(NodeProcess node) {
         Await.untilTrue(PATIENCE, () -> "an answer within five seconds", () -> {
             long begun = System.nanoTime();

@@ -26,7 +26,10 @@ import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.ProbeVerdict;
 import org.trestle.turn.probe.RelayProbe;
 
-/** Nodes that are killed, frozen, or left alone: the others carry on, and the lonely one says that it is lonely. */
+/**
+ * Kills, pauses and isolates nodes. The other nodes must continue, and an isolated node must report that it has no
+ * quorum.
+ */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(400)
 final class FailureIT {
@@ -79,7 +82,8 @@ final class FailureIT {
         cluster.awaitWhole();
         closing.add(TestClient.login(leader, "during", "new", "r"));
         cluster.awaitTold(leader, "was killed");
-        String night = leader.type("xmpp", "cluster", "journal"); // it was not there, and knows from the others
+        String night =
+                leader.type("xmpp", "cluster", "journal"); // The node was down, so it learned this from the others.
         assertTrue(night.contains("cb1.trestle.test moved from " + leader + " to "), night);
         cluster.node(1).type("xmpp", "user", "del", "during@trestle.test");
     }
@@ -110,7 +114,7 @@ final class FailureIT {
         NodeProcess other = cluster.leader();
         TestClient alice = closing.add(TestClient.login(lost, "alice", "alice's password", "mobile"));
         TestClient bob = closing.add(TestClient.login(other, "bob", "bob's password", "desk"));
-        Roster bobs = bob.roster(); // grants what is asked for from now on
+        Roster bobs = bob.roster(); // Subscription requests are approved from now on.
         assertTrue(bobs.isRosterVersioningSupported() && bobs.isSubscriptionPreApprovalSupported());
         alice.roster().createItemAndRequestSubscription(bob.bare(), "Bob", new String[] {"Friends"});
         bobs.createItemAndRequestSubscription(alice.bare(), "Alice", null);
@@ -147,7 +151,7 @@ final class FailureIT {
         Service near = relays.get(0);
         assertEquals(other.address(), near.host(), "the node's own relay comes first");
         for (Service relay : relays.subList(1, 3)) {
-            // Each relay takes packets of another one as soon as it knows of it.
+            // A relay accepts packets from another relay only after it has learned about it.
             AtomicReference<String> last = new AtomicReference<>();
             Await.untilTrue(Await.SOON, () -> near + " and " + relay + " relay: " + last, () -> {
                 ProbeVerdict verdict =
@@ -199,7 +203,8 @@ final class FailureIT {
                 () -> leader.state().equals("FOLLOWER"));
         cluster.awaitWhole();
         cluster.awaitTold(leader, "paused");
-        String known = leader.list("xmpp", "user", "list"); // asks the others first whether it has missed something
+        String known =
+                leader.list("xmpp", "user", "list"); // The node first checks with the others that its state is current.
         assertTrue(known.contains("frozen@trestle.test"), known);
         TestClient alice = closing.add(TestClient.login(leader, "frozen", "new", "r"));
         bob.message(alice.jid(), "hello");

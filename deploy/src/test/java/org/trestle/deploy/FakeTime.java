@@ -9,14 +9,14 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a process another time than that of its machine, which changes with a file. Of Debian's package libfaketime. */
+/** Shifts the clock of a process by an offset that is read from a file. Requires Debian's libfaketime. */
 final class FakeTime implements AutoCloseable {
-    /** Null when it is not installed. */
+    /** Null if the library is not installed. */
     private static final @Nullable Path LIBRARY = library();
 
     private final Path file;
 
-    /** The right time. */
+    /** Starts with an offset of zero. */
     FakeTime() throws IOException {
         file = Files.createTempFile("trestle-time", "");
         add(0);
@@ -35,14 +35,14 @@ final class FakeTime implements AutoCloseable {
         return LIBRARY != null;
     }
 
-    /** From now on the process is so many seconds ahead. */
+    /** Sets the offset of the process's clock. */
     void add(int seconds) throws IOException {
         Files.writeString(file, String.format(Locale.ROOT, "%+d", seconds));
     }
 
-    /** What to put before a command so that it has this time; nothing when that cannot be had. */
+    /** Returns the command prefix that applies the offset, or an empty list if libfaketime is missing. */
     List<String> wrapper() {
-        // The clock that never jumps stays as it is: on real machines it does.
+        // The monotonic clock is not shifted, because it does not jump on real hosts either.
         return LIBRARY == null
                 ? List.of()
                 : List.of(

@@ -54,7 +54,10 @@ enum Fault {
             scene.network.drop(node, false, "ip daddr " + scene.others(node));
         }
 
-        /** When it led, it follows the next leader first, who begins within two election time-outs and waits a whole lease for it. */
+        /**
+         * A leader first becomes a follower of its successor, which is elected within two election timeouts and then
+         * waits a full lease.
+         */
         @Override
         long silentAfter(long lease) {
             return lease + lease / 8 + 2 * 3 * lease / 20;
@@ -228,13 +231,13 @@ enum Fault {
         void end(Scene scene, int node) {}
     };
 
-    /** How long packets wait for a slow line. */
+    /** The maximum queueing delay on a slow link. */
     private static final int LAG_MILLIS = 800;
 
     /**
-     * Where it happens.
+     * The environment in which a fault is applied.
      *
-     * @param time that of node {@link #CLOCK}
+     * @param time the clock of node {@link #CLOCK}
      */
     record Scene(
             TestCluster cluster,
@@ -243,10 +246,10 @@ enum Fault {
             FakeTime time,
             HistoryFile history,
             Rollback rollback) {
-        /** The node that has a clock of its own. */
+        /** The node with an adjustable clock. */
         static final int CLOCK = 3;
 
-        /** The node that has a small disk of its own. */
+        /** The node with a small separate disk. */
         static final int DISK = 2;
 
         private int another(int node) {
@@ -281,22 +284,22 @@ enum Fault {
         this.alone = alone;
     }
 
-    /** What happens, as the end of a sentence that begins with the node. */
+    /** Describes the fault, as the rest of a sentence whose subject is the node. */
     String words() {
         return words;
     }
 
-    /** The node has no majority, and must be silent soon. */
+    /** Returns whether the node loses its quorum and must therefore stop serving clients. */
     boolean isAlone() {
         return alone;
     }
 
-    /** In milliseconds, for one that {@link #isAlone}. */
+    /** Returns the milliseconds after which the node must have stopped serving, if {@link #isAlone} is true. */
     long silentAfter(long lease) {
         return lease;
     }
 
-    /** The one to which it happens. */
+    /** Selects the affected node. */
     int node(Random random) {
         return 1 + random.nextInt(3);
     }

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Three machines, of which one has a firewall that lets no media through, or a clock that is wrong: {@code xmpp doctor} names that first. */
+/**
+ * One of three hosts has a firewall that blocks media, or a wrong clock. {@code xmpp doctor} must name that cause
+ * first.
+ */
 @Timeout(300)
 final class FirewallIT {
     private static final String RELAYED = "24000-29999";

@@ -43,12 +43,15 @@ final class HistoriesIT {
     private static final String FAULTS =
             System.getProperty("trestle.faults", "cut,drain,rollback,no-quorum,double-kill,kill-pause,rolling");
     private static final int CYCLES = Integer.getInteger("trestle.cycles", faults().size());
-    /** Violations of each rule. */
+    /** The number of violations shown for each rule. */
     private static final int SHOWN = 3;
 
     private static final long EVERY_MILLIS = Long.getLong("trestle.every", 50);
     private static final long LEASE_MILLIS = Long.getLong("trestle.lease", 2_000);
-    /** What {@link NodeProcess} makes more patient; with the default lease the others are those of a node, too. */
+    /**
+     * Overrides the longer timeouts of {@link NodeProcess}. With the default lease, the other values are the defaults
+     * too.
+     */
     private static final String DEFAULTS = "trestle.cluster { election = " + 3 * LEASE_MILLIS / 20 + " ms, lease = "
             + LEASE_MILLIS + " ms, submit = " + 5 * LEASE_MILLIS / 2 + " ms }";
 

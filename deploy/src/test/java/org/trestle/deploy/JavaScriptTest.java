@@ -3,7 +3,7 @@ package org.trestle.deploy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Our own JavaScript: that of the pages, and that of the tests. */
+/** Checks the project's JavaScript, both in the web pages and in the tests. */
 @Timeout(300)
 final class JavaScriptTest {
     @Test

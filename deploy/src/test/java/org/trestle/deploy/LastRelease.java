@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.trestle.testing.SkipPolicy;
 
 /**
- * What the last release was, built from its commit. That takes a minute, once: it stays in {@code target}, and tests that run at the
- * same time wait for one of them.
+ * Builds the last release from its commit. The build takes a minute and is cached in {@code target}; concurrent tests
+ * wait for the first one to finish it.
  */
 final class LastRelease {
     static final String COMMIT = "f69d8dc0";
@@ -23,7 +23,7 @@ final class LastRelease {
 
     private LastRelease() {}
 
-    /** Whether its sources can be had: a checkout may come without the history. */
+    /** Returns whether the commit is available. A shallow checkout may lack it. */
     static boolean isHere() throws InterruptedException {
         try {
             Shell.run("git", "cat-file", "-e", COMMIT + "^{commit}");
@@ -35,17 +35,17 @@ final class LastRelease {
         }
     }
 
-    /** The program's folder. */
+    /** Returns the directory of the distribution. */
     static Path distribution() throws IOException, InterruptedException {
         return built().resolve("trestle");
     }
 
-    /** The package for Debian. */
+    /** Returns the Debian package. */
     static Path debian() throws IOException, InterruptedException {
         return debian(built());
     }
 
-    /** The package that a build has left in its folder. */
+    /** Returns the Debian package in a build's target directory. */
     static Path debian(Path target) throws IOException {
         try (Stream<Path> files = Files.list(target)) {
             return files.filter(file -> file.toString().endsWith("_all.deb"))

@@ -8,17 +8,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Every chat message of a soak run, and what became of it. */
+/** Tracks every chat message of a soak run and its outcome. */
 final class Letters {
-    /** A message that is older when a node is killed was lost before. */
+    /** A message that is older than this when a node is killed counts as lost before the kill. */
     private static final Duration FRESH = Duration.ofSeconds(30);
 
-    /** One message; whoever hears of it writes that down here. */
+    /** One message. Its sender and its recipient record the outcome here. */
     static final class Letter {
         final String id;
         final String from;
         final String to;
-        /** The nodes of the two when it was written; null is one of nobody's. */
+        /** The nodes of the sender and the recipient when the message was sent, or null if unknown. */
         private final @Nullable NodeProcess sender;
 
         private final @Nullable NodeProcess receiver;
@@ -27,7 +27,7 @@ final class Letters {
         private volatile boolean acknowledged;
         private volatile int delivered;
         private volatile boolean returned;
-        /** The node that had it, or may have had it, was killed with nobody having heard of it. */
+        /** Whether a node that may have held the message was killed before it was delivered or returned. */
         private volatile boolean killed;
 
         private Letter(
@@ -39,12 +39,12 @@ final class Letters {
             this.receiver = receiver;
         }
 
-        /** The server has taken it over (XEP-0198), and nobody has heard of it since. */
+        /** Returns whether the server acknowledged the message (XEP-0198) but neither delivered nor returned it. */
         private boolean missing() {
             return acknowledged && delivered == 0 && !returned;
         }
 
-        /** Lost, and not because a process ended with what it had in its memory only. */
+        /** Returns whether a loss cannot be explained by a killed node that held the message only in memory. */
         boolean isAvoidable() {
             return !killed;
         }
@@ -63,23 +63,23 @@ final class Letters {
         }
     }
 
-    /** @param twice copies beyond the first */
+    /** @param twice the number of duplicates */
     record Count(long written, long acknowledged, long delivered, long returned, long twice, long missing) {}
 
-    /** Stands for a stanza that is no message, where stanzas are counted. */
+    /** A placeholder for a stanza other than a message, in queues that count stanzas. */
     static final Letter NONE = new Letter("", "", "", null, null);
 
     private final Map<String, Letter> all = new ConcurrentHashMap<>();
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong longest = new AtomicLong();
-    /** The node at which each was last. */
+    /** The last node of each user. */
     private final Map<String, NodeProcess> places = new ConcurrentHashMap<>();
 
     void arrived(String person, NodeProcess node) {
         places.put(person, node);
     }
 
-    /** A node was killed: what it had then is gone. */
+    /** Marks the messages that a killed node may have held. */
     void killed(NodeProcess node) {
         long now = System.nanoTime();
         for (Letter letter : all.values()) {
@@ -119,7 +119,7 @@ final class Letters {
         }
     }
 
-    /** How long the slowest one was on its way. */
+    /** Returns the highest latency. */
     Duration longest() {
         return Duration.ofNanos(longest.get());
     }

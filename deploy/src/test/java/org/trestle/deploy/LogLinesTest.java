@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The log as a node of the distribution writes it. */
+/** Tests the log format of the distribution. */
 final class LogLinesTest {
     @Test
     void aMessageIsOneLineAndActsOnNoTerminal() throws Exception {

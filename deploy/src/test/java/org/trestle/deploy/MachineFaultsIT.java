@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A node whose machine fails it in one way after the other, and {@code trestle doctor} names the cause first. It needs a small disk
- * that it may fill, and is skipped where none can be mounted.
+ * Applies one host fault after another to a node, and checks that {@code trestle doctor} names the cause first. Skipped
+ * if a small file system cannot be mounted.
  */
 @Timeout(300)
 final class MachineFaultsIT {

@@ -9,7 +9,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** What can happen to nodes. Each ends with all of them running and connected. */
+/** The faults of a soak run. Each ends with all nodes running and connected. */
 enum Mishap {
     STOP("a node is stopped and started") {
         @Override
@@ -79,10 +79,10 @@ enum Mishap {
         }
     };
 
-    /** For a start of three Java processes on a machine that has much else to do. */
+    /** Allows three JVMs to start on a busy host. */
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
-    /** Where it happens. */
+    /** The environment in which a fault is applied. */
     record Scene(TestCluster cluster, Namespaces network, Letters letters, Random random) {
         void kill(NodeProcess node) throws IOException, InterruptedException {
             node.kill();
@@ -103,7 +103,7 @@ enum Mishap {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(mostMillis)));
         }
 
-        /** Nodes that hear each other and are a majority serve soon, whatever happened before. */
+        /** Waits until the nodes are ready. A connected majority must recover, whatever happened before. */
         void awaitServing(List<NodeProcess> nodes) {
             for (NodeProcess node : nodes) {
                 Await.untilTrue(

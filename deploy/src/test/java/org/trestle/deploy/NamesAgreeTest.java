@@ -11,7 +11,7 @@ import org.trestle.auth.prep.Prepared;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** Accounts are found by the text of a stream's Jid, so both must make the same text of what a person typed. */
+/** Accounts are looked up by the text of a stream's JID, so both modules must normalize a JID identically. */
 final class NamesAgreeTest {
     private static final List<String> PIECES = List.of(
             "alice",

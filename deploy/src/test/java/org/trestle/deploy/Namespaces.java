@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Three machines' worth of network on one: a namespace for each node, all on one bridge, each with a cable to pull. */
+/**
+ * Simulates three hosts with one network namespace per node. All are attached to one bridge by links that can be
+ * disconnected.
+ */
 final class Namespaces implements AutoCloseable {
     private final String tag;
     private final int net;
@@ -18,7 +21,7 @@ final class Namespaces implements AutoCloseable {
         this.net = net;
     }
 
-    /** Fails with the reason when this machine does not permit it. */
+    /** Creates the namespaces. Throws with the reason if the host does not permit that. */
     static Namespaces open() throws IOException, InterruptedException {
         Random random = new Random();
         Namespaces made = new Namespaces("tr" + random.nextInt(10_000), 1 + random.nextInt(250));
@@ -35,17 +38,17 @@ final class Namespaces implements AutoCloseable {
         return "10.219." + net + "." + node;
     }
 
-    /** What to put before a command so that it runs on that machine. */
+    /** Returns the command prefix that runs a command in the node's namespace. */
     List<String> wrapper(int node) {
         return List.of("ip", "netns", "exec", tag + "-" + node);
     }
 
-    /** Pulls or plugs the cable of one machine. */
+    /** Connects or disconnects a node's link. */
     void cable(int node, boolean plugged) throws IOException, InterruptedException {
         Shell.run("ip", "link", "set", tag + "v" + node, plugged ? "up" : "down");
     }
 
-    /** A firewall on one machine answers all that comes for or from this port with a reset, as if nobody listened. */
+    /** Makes the node's firewall reset all incoming TCP traffic to or from this port, as if nothing were listening. */
     void reject(int node, int port) throws IOException, InterruptedException {
         Programs.need("nft");
         String chain = "add chain inet cut in { type filter hook input priority 0 ; }";
@@ -58,12 +61,12 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    /** The firewall lets everything through again. */
+    /** Removes the rules added by {@link #reject}. */
     void accept(int node) throws IOException, InterruptedException {
         Shell.run("ip", "netns", "exec", tag + "-" + node, "nft", "delete table inet cut");
     }
 
-    /** Some of what comes for a machine, or from it, vanishes: all that a rule of nftables matches. */
+    /** Drops the node's incoming or outgoing packets that match an nftables expression. */
     void drop(int node, boolean incoming, String what) throws IOException, InterruptedException {
         Programs.need("nft");
         String hook = incoming ? "input" : "output";
@@ -75,12 +78,12 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    /** Nothing vanishes any more. */
+    /** Removes the rules added by {@link #drop}. */
     void dropNothing(int node) throws IOException, InterruptedException {
         Shell.run("ip", "netns", "exec", tag + "-" + node, "nft", "delete table inet lossy");
     }
 
-    /** What leaves a machine and what comes to it goes through a line of so many kilobits a second, and waits in front of it for at most so long. */
+    /** Limits the node's bandwidth in both directions, and queues packets for at most {@code millis}. */
     void slow(int node, int kilobits, int millis) throws IOException, InterruptedException {
         List<String> line =
                 List.of("root", "tbf", "rate", kilobits + "kbit", "burst", "3000", "latency", millis + "ms");
@@ -88,7 +91,7 @@ final class Namespaces implements AutoCloseable {
         Shell.run(with(line, "ip", "netns", "exec", tag + "-" + node, "tc", "qdisc", "add", "dev", "eth0"));
     }
 
-    /** As fast as ever. */
+    /** Removes the bandwidth limit. */
     void fast(int node) throws IOException, InterruptedException {
         Shell.run("tc", "qdisc", "delete", "dev", tag + "v" + node, "root");
         Shell.run("ip", "netns", "exec", tag + "-" + node, "tc", "qdisc", "delete", "dev", "eth0", "root");
@@ -117,7 +120,7 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    /** Whether the machine is there: a refused connection says so, silence does not. */
+    /** Returns whether the host is reachable. A refused connection means that it is; a timeout means that it is not. */
     boolean reachable(int node) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(address(node), 9), 2000);

@@ -22,18 +22,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node: a process of the distribution with a data directory of its own. It is more patient than a node is by default: on
- * a machine that does nothing for some seconds, which those that run tests for many do, a lease of two seconds rightly ends,
- * and every stream with it.
+ * One node, running as a process of the distribution with its own data directory. Its timeouts are longer than the
+ * defaults: shared test hosts can pause for seconds, which would expire a two-second lease and close every stream.
  */
 final class NodeProcess {
-    /** How many a node takes, from its base on. */
+    /** The number of consecutive ports that a node uses. */
     static final int PORTS = 6;
 
-    /** Before a program: whoever runs the tests may ignore SIGHUP (nohup), and a program inherits that. */
+    /** A command prefix that restores the handling of SIGHUP, which a process would inherit as ignored under nohup. */
     static final List<String> HEARS_SIGHUP = List.of("env", "--default-signal=HUP");
 
-    /** A node that runs for a minute has nothing of code that is compiled well: that would cost it as much as all else it does. */
+    /** A node that runs for a minute gains nothing from the optimizing compiler, which would double its CPU usage. */
     static final String JAVA = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
     static final Path DISTRIBUTION = prepared(Path.of(System.getProperty("trestle.distribution", "target/trestle"))
@@ -59,7 +58,7 @@ final class NodeProcess {
     private volatile String java = JAVA;
     private volatile Consumer<String> listener = line -> {};
 
-    /** {@code base}: the clients' port; components are on the next one, the other nodes on the one after that, then the relay, and what it shares with clients. */
+    /** @param base the client port, which is followed by the component, cluster, TURN, TURN TLS and shared ports */
     NodeProcess(Path directory, String name, String address, int base, List<String> wrapper) {
         this.directory = directory;
         this.name = name;
@@ -68,7 +67,10 @@ final class NodeProcess {
         this.wrapper = List.copyOf(wrapper);
     }
 
-    /** Nodes are started a hundred times and more: each time saves two seconds of a processor. Of tests that begin together, one does it. */
+    /**
+     * Creates the class data archive, which saves two CPU seconds in each of over a hundred starts. A lock serializes
+     * concurrent tests.
+     */
     private static Path prepared(Path distribution) {
         Path lock = distribution.resolveSibling("prepare.lock");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -102,12 +104,12 @@ final class NodeProcess {
         return base + 2;
     }
 
-    /** The relay's; TLS is on the next one. */
+    /** Returns the TURN port. The next port is for TURN over TLS. */
     int turnPort() {
         return base + 3;
     }
 
-    /** Of clients and of the relay together. */
+    /** Returns the port that clients and the relay share. */
     int sharedPort() {
         return base + 5;
     }
@@ -116,22 +118,22 @@ final class NodeProcess {
         return directory;
     }
 
-    /** The folder of the program that it runs, from the next start on. */
+    /** Sets the distribution to run, from the next start. */
     void runs(Path other) {
         distribution = other;
     }
 
-    /** More of its configuration, from the next start on. */
+    /** Sets additional configuration, from the next start. */
     void with(String options) {
         more = options + "\n";
     }
 
-    /** What its Java is told beside heap and collector, from the next start on. */
+    /** Adds JVM options, from the next start. */
     void java(String options) {
         java += " " + options;
     }
 
-    /** {@code to} gets each line as soon as the node has written it. */
+    /** Passes each log line to {@code to} as soon as the node writes it. */
     void listen(Consumer<String> to) {
         listener = to;
     }
@@ -189,7 +191,7 @@ final class NodeProcess {
         return started != null && started.isAlive();
     }
 
-    /** Of its process, which must run. */
+    /** Returns the ID of the process, which must have been started. */
     long pid() {
         Process started = process;
         if (started == null) {
@@ -198,17 +200,17 @@ final class NodeProcess {
         return started.pid();
     }
 
-    /** Null when the node does not answer. */
+    /** Runs a console command. Returns null if the node does not answer. */
     AdminSocket.@Nullable Answer ask(String... words) {
         return AdminSocket.ask(directory, "", words);
     }
 
-    /** Types a command that must succeed; returns what it said. */
+    /** Runs a console command that must succeed, and returns its output. */
     String type(String... words) {
         return typeWith("", words);
     }
 
-    /** Types a command that lists what the cluster has; again when the node says that it could not ask the others. */
+    /** Runs a command that lists cluster state, and retries while the node reports that its state may be stale. */
     String list(String... words) {
         return Await.until(Await.SOON, () -> name + " lists what all know: " + ask(words), () -> {
             String said = type(words);
@@ -219,7 +221,7 @@ final class NodeProcess {
         });
     }
 
-    /** As {@link #type}, with {@code input} for what the command asks for. */
+    /** Like {@link #type}, with {@code input} as the command's standard input. */
     String typeWith(String input, String... words) {
         AdminSocket.Answer answer = AdminSocket.ask(directory, input, words);
         if (answer == null || !answer.succeeded()) {
@@ -229,14 +231,14 @@ final class NodeProcess {
         return answer.text();
     }
 
-    /** What {@code xmpp cluster status} says as its state, or "GONE". */
+    /** Returns the state that {@code xmpp cluster status} reports, or "GONE" if the node does not answer. */
     String state() {
         AdminSocket.Answer answer = ask("xmpp", "cluster", "status", "--json");
         Matcher state = STATE.matcher(answer == null ? "" : answer.text());
         return state.find() ? state.group(1) : "GONE";
     }
 
-    /** Everything it has written to its output that matches, in order. */
+    /** Returns the matching log lines, in order. */
     List<String> logged(String regex) {
         Pattern pattern = Pattern.compile(regex);
         return lines.stream().filter(line -> pattern.matcher(line).find()).toList();
@@ -249,17 +251,17 @@ final class NodeProcess {
         });
     }
 
-    /** kill -9. */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() throws InterruptedException {
         end(true);
     }
 
-    /** SIGTERM. */
+    /** Sends SIGTERM and waits for the process to exit. */
     void stop() throws InterruptedException {
         end(false);
     }
 
-    /** SIGSTOP: the process is there and does nothing. */
+    /** Pauses the process with SIGSTOP. */
     void freeze() throws IOException, InterruptedException {
         signal("STOP");
     }
@@ -268,7 +270,7 @@ final class NodeProcess {
         signal("CONT");
     }
 
-    /** SIGHUP: it may have new certificates. */
+    /** Sends SIGHUP, which makes the node reload its certificates. */
     void hangUp() throws IOException, InterruptedException {
         signal("HUP");
     }
@@ -297,7 +299,10 @@ final class NodeProcess {
     }
 
     private void signal(String signal) throws IOException, InterruptedException {
-        Shell.run("sh", "-c", "kill -" + signal + " " + pid()); // the program of this name is not everywhere
+        Shell.run(
+                "sh",
+                "-c",
+                "kill -" + signal + " " + pid()); // Use the shell's builtin, because not every host has a kill program.
     }
 
     private void pump(Process started) {

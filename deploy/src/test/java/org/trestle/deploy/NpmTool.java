@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Programs that npm has installed for the tests. */
+/** Runs the tools that npm has installed for the tests. */
 final class NpmTool {
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     static final Path FOLDER = ROOT.resolve("deploy/src/test/javascript");
 
     private NpmTool() {}
 
-    /** Runs one that must find nothing wrong; skips the test when it is not there. */
+    /** Runs a tool that must succeed. Skips the test if the tool is not installed. */
     static void run(String tool, String... arguments) throws Exception {
         Path program = FOLDER.resolve("node_modules/.bin").resolve(tool);
         assumeTrue(
@@ -28,7 +28,7 @@ final class NpmTool {
         run(new File("/dev/null"), command);
     }
 
-    /** Runs a script of the tests; returns what it says. */
+    /** Runs a test script and returns its output. */
     static String script(String name, File input) throws Exception {
         return run(input, List.of("node", FOLDER.resolve(name).toString()));
     }

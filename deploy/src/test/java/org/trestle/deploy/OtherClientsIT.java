@@ -24,13 +24,13 @@ import org.jxmpp.jid.Jid;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.stringprep.XmppStringprepException;
 
-/** Clients that people use, which are not Smack: one in a terminal, one in JavaScript, one in Python. */
+/** Tests real clients other than Smack: a terminal client, a JavaScript library and a Python library. */
 @TestInstance(Lifecycle.PER_CLASS)
 final class OtherClientsIT {
     private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
     private static final Path PYTHON_SCRIPTS = Path.of("src/test/python").toAbsolutePath();
 
-    /** The one that Debian's packages are for, whatever else is on the path. */
+    /** The interpreter that sees Debian's packages, regardless of the path. */
     private static final String PYTHON = "/usr/bin/python3";
 
     private TestCluster cluster;
@@ -50,7 +50,7 @@ final class OtherClientsIT {
         cluster.close();
     }
 
-    /** Says back what it is told, and tells others what it is asked to. */
+    /** Makes Bob echo messages, and send messages to others on request. */
     private static void answer(TestClient bob) {
         Roster.getInstanceFor(bob.connection()).setSubscriptionMode(Roster.SubscriptionMode.accept_all);
         bob.connection()
@@ -117,7 +117,7 @@ final class OtherClientsIT {
         }
     }
 
-    /** What a client's script says until it ends. */
+    /** Runs a client script and returns its output lines. */
     private static List<String> run(ProcessBuilder client, String password) throws Exception {
         client.environment().put("PASSWORD", password);
         Process process = client.redirectErrorStream(true).start();
@@ -133,7 +133,10 @@ final class OtherClientsIT {
                 .toList();
     }
 
-    /** It tries to bind itself to the channel in a way that TLS 1.3 lacks, with each hash, before it comes to what works. */
+    /**
+     * slixmpp first tries, with each hash, a channel binding type that TLS 1.3 lacks, and then falls back to a
+     * mechanism that works.
+     */
     @Test
     @Timeout(240)
     void inPython() throws Exception {

@@ -12,20 +12,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * People at browsers, as a script of {@code src/test/javascript} tells it with playwright. It prints what came true, and asks for
- * what it cannot do itself. With {@code -Dtrestle.pictures=DIR} it takes pictures.
+ * Runs a Playwright script from {@code src/test/javascript}. The script prints each step that passed, and asks the test
+ * for actions that it cannot perform itself. With {@code -Dtrestle.pictures=DIR} it takes screenshots.
  */
 final class PageScript {
     private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
 
     private PageScript() {}
 
-    /** What the test does when the script asks for it. */
+    /** An action that the test performs when the script requests it. */
     interface Deed {
         void run() throws Exception;
     }
 
-    /** Skips the test, with the reason, where there is no browser. */
+    /** Skips the test, with the reason, if no browser is available. */
     static void need() {
         Programs.need("chromium", "node");
         assumeTrue(
@@ -33,7 +33,7 @@ final class PageScript {
                 "skipped: playwright-core is not installed (npm ci in deploy/src/test/javascript)");
     }
 
-    /** What came true, in order, and what failed. */
+    /** Runs the script and returns the passed and failed steps, in order. */
     static List<String> run(
             String script, Map<String, String> environment, Map<String, Deed> deeds, String... arguments)
             throws Exception {
@@ -55,7 +55,9 @@ final class PageScript {
                 Deed deed = deeds.get(line);
                 if (deed != null) {
                     deed.run();
-                    browser.outputWriter(StandardCharsets.UTF_8).append('\n').flush(); // it may wait for that
+                    browser.outputWriter(StandardCharsets.UTF_8)
+                            .append('\n')
+                            .flush(); // The script may be waiting for this.
                 } else if (line.startsWith("OK ")) {
                     steps.add(line.substring("OK ".length()));
                 } else if (line.startsWith("FAILED ")) {

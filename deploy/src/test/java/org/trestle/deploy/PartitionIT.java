@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
 
-/** Each node on a network of its own, and a cable that is pulled. Skipped where namespaces are not permitted. */
+/** Runs each node in its own network namespace and disconnects links. Skipped if namespaces are not permitted. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(400)
 final class PartitionIT {
@@ -112,7 +112,7 @@ final class PartitionIT {
                 () -> links("sport") == links("dport"));
     }
 
-    /** Connections of all nodes that have the port for nodes at this end. */
+    /** Counts the connections on all nodes that have the cluster port at the given end. */
     private long links(String end) {
         long count = 0;
         for (int node = 1; node <= 3; node++) {

@@ -17,7 +17,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.trestle.deploy.bench.ServerProcess;
 
-/** Let's Encrypt's authority for tests, of Debian's package pebble, with a DNS in which all names lead to one address. */
+/**
+ * Runs Pebble, the test CA of Let's Encrypt, from Debian's package, with a DNS server that resolves all names to one
+ * address.
+ */
 final class Pebble implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
     private static final String PASSWORD = "changeit";
@@ -27,14 +30,14 @@ final class Pebble implements AutoCloseable {
     private final ServerProcess authority = new ServerProcess();
     private final ServerProcess dns = new ServerProcess();
 
-    /** Takes {@code port} and the three after it. */
+    /** Uses {@code port} and the next three ports. */
     Pebble(Path folder, int port) {
         Programs.need("pebble", "openssl");
         this.folder = folder;
         this.port = port;
     }
 
-    /** Its challenges go to these ports of {@code address}. */
+    /** Starts the CA, which validates challenges on the given ports of {@code address}. */
     void start(String address, int httpPort, int tlsPort) throws Exception {
         Shell.run(
                 "openssl",
@@ -65,7 +68,10 @@ final class Pebble implements AutoCloseable {
         dns.start(names, Path.of(file("log")));
         ProcessBuilder pebble = new ProcessBuilder("pebble", "-strict", "-config", file("json"), "-dnsserver", at(2));
         pebble.environment().put("PEBBLE_VA_NOSLEEP", "1");
-        pebble.environment().put("PEBBLE_WFE_NONCEREJECT", "0"); // by chance; AcmeTest has that without
+        pebble.environment()
+                .put(
+                        "PEBBLE_WFE_NONCEREJECT",
+                        "0"); // Pebble would otherwise reject nonces at random; AcmeTest covers that deterministically.
         authority.start(pebble, Path.of(file("log")));
         dns.awaitPort(new InetSocketAddress(HOST, port + 2));
         authority.awaitPort(new InetSocketAddress(HOST, port));
@@ -75,12 +81,12 @@ final class Pebble implements AutoCloseable {
         return "https://" + at(0) + "/dir";
     }
 
-    /** Options for a Java that is to trust {@link #directory}. */
+    /** Returns the JVM options that make a node trust {@link #directory}. */
     String trust() {
         return "-Djavax.net.ssl.trustStore=" + file("p12") + " -Djavax.net.ssl.trustStorePassword=" + PASSWORD;
     }
 
-    /** Of a client that trusts the root of what it issues, and nobody else. */
+    /** Returns a client context that trusts only the root of the issued certificates. */
     SSLContext client() throws IOException, GeneralSecurityException {
         HttpsURLConnection root = (HttpsURLConnection)
                 URI.create("https://" + at(1) + "/roots/0").toURL().openConnection();

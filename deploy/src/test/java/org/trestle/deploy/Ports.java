@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Random;
 
-/** Ports for what a test starts. Tests that run at the same time take theirs from ranges of their own, below those that nodes relay at. */
+/** Finds free ports. Concurrent test JVMs use separate ranges, all below the nodes' relay ports. */
 final class Ports {
     private static final int FIRST = 10_000;
     private static final int EACH = 2_000;
@@ -15,7 +15,7 @@ final class Ports {
 
     private Ports() {}
 
-    /** The first of {@code count} ports in a row that are free on all of these addresses, for streams and datagrams. */
+    /** Returns the first of {@code count} consecutive ports that are free for TCP and UDP on all given addresses. */
     static int free(int count, List<String> addresses) throws IOException {
         Random random = new Random();
         for (int attempt = 0; attempt < 50; attempt++) {

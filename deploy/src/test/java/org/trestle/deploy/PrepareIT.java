@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code trestle prepare}, which {@link NodeProcess} has run before its first node: nodes take their classes from its file. */
+/**
+ * Nodes load their classes from the archive of {@code trestle prepare}, which {@link NodeProcess} runs before the first
+ * start.
+ */
 @Timeout(300)
 final class PrepareIT {
     @Test

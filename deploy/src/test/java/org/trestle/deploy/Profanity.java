@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The terminal client profanity, on a terminal of its own; what it sends and receives is read in its log. */
+/** Runs the terminal client profanity on a pseudo-terminal. Its traffic is read from its log. */
 final class Profanity implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -24,14 +24,14 @@ final class Profanity implements AutoCloseable {
         this.log = log;
     }
 
-    /** Whether it, and the program that gives it a terminal, are on this machine. */
+    /** Returns whether profanity and {@code script}, which provides the terminal, are installed. */
     static boolean installed() {
         return Stream.of("profanity", "script")
                 .allMatch(program -> Stream.of(System.getenv("PATH").split(":"))
                         .anyMatch(directory -> Files.isExecutable(Path.of(directory, program))));
     }
 
-    /** Starts it, logged in. */
+    /** Starts the client and logs in. */
     static Profanity start(Path home, NodeProcess node, String user, String password) throws IOException {
         Path data = Files.createDirectories(home.resolve("data/profanity"));
         Files.createDirectories(home.resolve("config/profanity"));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the program {@code trestle} hands to Java, with a Java that only tells what it was given. */
+/** Checks the arguments that the {@code trestle} launcher passes to Java, using a stub that prints them. */
 final class ProgramWordsTest {
     @TempDir
     Path home;
@@ -32,7 +32,7 @@ final class ProgramWordsTest {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 
-    /** The class, without its package, and the words behind it. */
+    /** Returns the simple name of the main class and its arguments. */
     private String runs(String... words) throws Exception {
         List<String> command =
                 new ArrayList<>(List.of(home.resolve("bin/trestle").toString()));

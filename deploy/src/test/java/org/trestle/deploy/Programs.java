@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Assumptions;
 
-/** Programs of other projects that tests run when this machine has them. */
+/** Checks for external programs that tests depend on. */
 final class Programs {
     private Programs() {}
 
@@ -26,7 +26,7 @@ final class Programs {
         need(name);
     }
 
-    /** Skips the test, with the reason, when one is missing. */
+    /** Skips the test, with the reason, if a program is missing. */
     static void need(String... names) {
         for (String name : names) {
             Assumptions.assumeTrue(has(name), name + " is not on this machine (.ci/run installs it)");

@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two call bridges that send each other a message every few milliseconds, and go to the next node when they lose theirs,
- * as the real ones do.
+ * Two call bridges that exchange messages every few milliseconds. Like real bridges, they reconnect to the next node
+ * when they lose theirs.
  */
 final class Pulse implements AutoCloseable {
     private static final long EVERY_MILLIS = 10;
 
-    /** One of the two. */
+    /** One of the two bridges. */
     private static final class End {
         private final String domain;
         private final String secret;
@@ -55,7 +55,7 @@ final class Pulse implements AutoCloseable {
     private final List<End> ends;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
 
-    /** {@code ends}: first and second bridge, each with its nodes in the order it tries them. */
+    /** Each bridge tries its nodes in the given order. */
     Pulse(
             String firstSecret,
             List<InetSocketAddress> firstNodes,
@@ -71,7 +71,7 @@ final class Pulse implements AutoCloseable {
                 () -> second.beat(first.domain, number.incrementAndGet()), 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Waits until both have received {@code count} messages more. */
+    /** Waits until both bridges have received {@code count} more messages. */
     void awaitBoth(int count, java.time.Duration limit) {
         int first = ends.get(0).received.get();
         int second = ends.get(1).received.get();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The script {@code deploy/quickstart} by itself: the nodes and the call bridges are programs that do nothing. */
+/** Tests the script {@code deploy/quickstart} in isolation, with stubs for the nodes and the call bridges. */
 @Timeout(240)
 final class QuickstartTest {
     private static final String NODE = "#!/usr/bin/env bash\nread -r _ < <(tail -f /dev/null --pid=$$)\n";
@@ -92,7 +92,7 @@ final class QuickstartTest {
         assertNotNull(line, said::toString);
         long node = Long.parseLong(Files.readString(data.resolve("node1/pid")).strip());
 
-        quickstart.toHandle().destroy(); // the signal alone: destroying the process would close its output too
+        quickstart.toHandle().destroy(); // Send only the signal. Process.destroy would also close the output stream.
 
         assertTrue(quickstart.waitFor(120, TimeUnit.SECONDS));
         assertEquals(130, quickstart.exitValue());
@@ -112,7 +112,7 @@ final class QuickstartTest {
         }
     }
 
-    /** After a restart of the machine the number in a pid file can belong to anybody, another quickstart's node included. */
+    /** After a reboot, the ID in a PID file can belong to any process, including a node of another quickstart. */
     @Test
     void leavesTheNodeOfAnotherDirectoryAlone() throws Exception {
         Process stranger = new ProcessBuilder(

@@ -19,7 +19,7 @@ import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 
-/** An allocation over TCP, which ends with its connection; or the reason why there is none. */
+/** A TURN allocation over TCP, which ends with its connection, or the error with which it was refused. */
 final class RelayedCall implements AutoCloseable {
     private static final int HEADER = 20;
     private static final int UDP = 17 << 24;
@@ -35,8 +35,8 @@ final class RelayedCall implements AutoCloseable {
     }
 
     static RelayedCall open(NodeProcess node, String user, String password) throws IOException {
-        ByteBuf first =
-                allocate(null); // before it connects: the relay does not wait long for somebody who says nothing
+        ByteBuf first = allocate(
+                null); // Build the request before connecting, because the relay quickly closes a silent connection.
         RelayedCall call = new RelayedCall(new Socket(node.address(), node.turnPort()));
         StunMessage challenge = call.ask(first);
         if (code(challenge) != CHALLENGE) {
@@ -108,12 +108,12 @@ final class RelayedCall implements AutoCloseable {
         }
     }
 
-    /** What the relay refused with; 0 when there is an allocation. */
+    /** Returns the error code, or 0 if the allocation succeeded. */
     int code() {
         return code;
     }
 
-    /** The relay to try instead, or null. */
+    /** Returns the alternate server, or null. */
     @Nullable
     InetSocketAddress alternate() {
         return alternate;

@@ -17,7 +17,7 @@ import org.jivesoftware.smack.packet.UnparsedIQ;
 import org.jxmpp.jid.impl.JidCreate;
 import org.trestle.turn.probe.ProbeLogin;
 
-/** What a client is told of the cluster's relays (XEP-0215). */
+/** The relays that the cluster advertises to a client (XEP-0215). */
 final class Relays {
     private static final String NAMESPACE = "urn:xmpp:extdisco:2";
     private static final Pattern SERVICE = Pattern.compile("<service ([^>]*)>");
@@ -30,7 +30,7 @@ final class Relays {
         this.client = client;
     }
 
-    /** As {@code client} sees them; it takes pushes of changes from now on. */
+    /** Returns the view of {@code client}, which accepts pushed changes from now on. */
     static Relays of(TestClient client) {
         Relays relays = new Relays(client);
         client.connection()
@@ -45,7 +45,7 @@ final class Relays {
         return relays;
     }
 
-    /** A service; what it does not say is empty. */
+    /** An advertised service. Missing attributes are empty. */
     record Service(
             String action, String type, String transport, String host, int port, String username, String password) {
         ProbeLogin login() {
@@ -58,7 +58,7 @@ final class Relays {
         }
     }
 
-    /** The question. */
+    /** A request for the list of services. */
     private static final class Question extends IQ {
         Question() {
             super("services", NAMESPACE);
@@ -73,8 +73,8 @@ final class Relays {
     }
 
     /**
-     * Asks the client's own server until it tells of so many relays over TCP, in its order; from the first question on the
-     * client is told of changes, too.
+     * Polls the server until it advertises {@code count} TCP relays, and returns them in its order. The first request
+     * also subscribes the client to changes.
      */
     List<Service> await(int count) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
@@ -87,7 +87,7 @@ final class Relays {
         });
     }
 
-    /** Asks until it is told of a relay over TLS at this address. */
+    /** Polls until the server advertises a TLS relay at this address. */
     Service awaitSecured(String host, int port) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
         return Await.until(Await.SOON, () -> "turns at " + host + ":" + port + " is told, not only " + last, () -> {
@@ -114,7 +114,7 @@ final class Relays {
         }
     }
 
-    /** Waits for a push that says that no relay is at {@code host} any more. */
+    /** Waits for a push that removes the relay at {@code host}. */
     void awaitGone(String host) {
         Await.untilTrue(
                 Await.SOON,

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code -Prelease} has made. */
+/** Tests the artifacts that {@code -Prelease} builds. */
 @Timeout(900)
 final class ReleaseIT {
     private static final Path TARGET =
@@ -67,7 +67,10 @@ final class ReleaseIT {
         }
     }
 
-    /** umoci reads it as the specification says, and runc runs it with the user, the command and the environment that it names. */
+    /**
+     * umoci unpacks the image according to the OCI specification, and runc runs it with the image's user, command and
+     * environment.
+     */
     @Test
     void theImageRunsInAContainer() throws Exception {
         Programs.need("umoci", "runc");
@@ -75,7 +78,8 @@ final class ReleaseIT {
         String index = Files.readString(TARGET.resolve("image/index.json"));
         String version = index.replaceAll("(?s).*\"org.opencontainers.image.ref.name\":\"([^\"]+)\".*", "$1");
         Shell.run("umoci", "unpack", "--image", TARGET.resolve("image") + ":" + version, bundle.toString());
-        // As container engines do: no terminal, and a new volume belongs to whom its folder in the image belongs to.
+        // Imitate a container engine: there is no terminal, and a new volume gets the owner of its directory in the
+        // image.
         Path settings = bundle.resolve("config.json");
         Files.writeString(
                 settings,

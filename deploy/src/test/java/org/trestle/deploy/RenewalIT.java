@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** certbot writes new files under the old names, and may send SIGHUP. */
+/** Tests certificate renewal as certbot does it: it replaces the files and may send SIGHUP. */
 @Timeout(400)
 final class RenewalIT {
     private static final List<String> MADE = List.of("one", "two", "three");
@@ -112,7 +112,7 @@ final class RenewalIT {
         }
     }
 
-    /** Which of those that were made a new connection gets to see. */
+    /** Returns the name of the certificate that a new connection receives. */
     private static String shown(int port, String protocol) throws IOException {
         try (SSLSocket socket = (SSLSocket) new DirectTls(protocol).createSocket("127.0.0.1", port)) {
             X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];

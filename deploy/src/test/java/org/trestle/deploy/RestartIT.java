@@ -23,12 +23,12 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** What is on disk comes back; what is not is fetched from the others; nobody is listed twice. */
+/** After a restart, a node recovers its data from disk and fetches the rest from its peers. No node is listed twice. */
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(400)
 final class RestartIT {
-    /** A user takes 6 ms of a processor, for the keys of SCRAM. */
+    /** Each user takes 6 ms of CPU time for its SCRAM keys. */
     private static final int USERS = Integer.getInteger("trestle.users", 3000);
 
     private static final Pattern SELF = Pattern.compile("\"self\"\\s*:\\s*\"([0-9a-f]{16})\"");
@@ -74,8 +74,8 @@ final class RestartIT {
         try (TestClient alice = TestClient.login(cluster.node(3), "alice", "alice's password", "last")) {
             cluster.node(1).stop();
             cluster.node(2).kill();
-            // The last one serves for as long as its lease goes, but cannot store anything. Nothing is acknowledged to
-            // her.
+            // The last node serves until its lease expires but cannot commit anything, so it does not acknowledge
+            // Alice's message.
             alice.messageWithId("bob@trestle.test", "taken over");
             assertTrue(PingManager.getInstanceFor(alice.connection()).pingMyServer(), "it has come before this");
             cluster.node(3).stop();
@@ -159,7 +159,7 @@ final class RestartIT {
         cluster.awaitWhole();
     }
 
-    /** The files in a stopped node's directory that somebody else than their owner may read or write. */
+    /** Returns the files in a stopped node's directory that are accessible to users other than the owner. */
     private static List<Path> openToOthers(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile)

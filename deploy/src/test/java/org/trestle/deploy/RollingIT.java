@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Each node in turn is emptied, stopped and started, while people and call bridges write to each other. Each message arrives, or its
- * sender is told; what a client had and had not acknowledged when it went to another node may come twice, with its id.
+ * Drains, stops and starts each node in turn while users and call bridges exchange messages. Each message is delivered
+ * or returned. A message that a client had not acknowledged when it moved to another node may be duplicated, with the
+ * same ID.
  */
 @Timeout(400)
 final class RollingIT {
@@ -61,7 +62,7 @@ final class RollingIT {
         assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall is blamed: " + doctor.text());
     }
 
-    /** While one goes on, which keeps the node from being empty. */
+    /** An existing allocation keeps the drain from completing during the check. */
     private void sendsNewCallsToAnotherRelay(NodeProcess node) throws Exception {
         try (RelayedCall call = RelayedCall.open(node, "caller", "secret")) {
             assertEquals(0, call.code());

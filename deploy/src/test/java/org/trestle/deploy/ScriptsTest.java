@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Every shell script of the project, wherever it lies, has nothing that shellcheck knows to go wrong. */
+/** Runs shellcheck on every shell script in the project. */
 final class ScriptsTest {
     private static final Set<String> NOT_OURS = Set.of(".git", "target", "node_modules");
 

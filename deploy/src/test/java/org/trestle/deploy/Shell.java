@@ -5,15 +5,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Runs short programs. */
+/** Runs short-lived programs. */
 final class Shell {
 
-    /** What a program said, both streams together. */
+    /** A program's exit status and its combined output and error streams. */
     record Result(int exit, String text) {}
 
     private Shell() {}
 
-    /** Runs a program that must succeed; returns what it said. */
+    /** Runs a program that must succeed, and returns its output. */
     static String run(String... command) throws IOException, InterruptedException {
         Result result = tried(command);
         if (result.exit() != 0) {

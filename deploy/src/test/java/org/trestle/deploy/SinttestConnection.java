@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 import org.jxmpp.jid.EntityBareJid;
 
 /**
- * A test that has waited for a presence goes on only when Smack's listeners have had it, too. Smack wakes the test first, which then
- * counts what its listeners have not seen yet, removes them, or takes the lock that one of them needs. No stanza is changed, dropped
- * or reordered.
+ * Delays a test that waited for a presence until Smack's listeners have received it too. Smack wakes the test first,
+ * which could then count events too early, remove the listeners, or take a lock that they need. No stanza is changed,
+ * dropped or reordered.
  */
 public final class SinttestConnection extends XMPPTCPConnection {
-    /** The framework makes its connections on the thread that runs the tests. */
+    /** The framework creates its connections on the thread that runs the tests. */
     private final Thread tests = Thread.currentThread();
 
     private volatile @Nullable Presence beingTold;
@@ -35,7 +35,7 @@ public final class SinttestConnection extends XMPPTCPConnection {
         }
     }
 
-    /** The last thing that happens before a collector hands out its answer. */
+    /** This is the last call before a collector returns its result. */
     @Override
     public void removeStanzaCollector(StanzaCollector collector) {
         super.removeStanzaCollector(collector);
@@ -51,7 +51,7 @@ public final class SinttestConnection extends XMPPTCPConnection {
         Object room = MultiUserChatManager.getInstanceFor(this).getMultiUserChat(from);
         try {
             while (answer.equals(beingTold)) {
-                // Waiting lends these two locks, which the test may hold, to the reader and to the listeners.
+                // Waiting releases these two locks, which the test may hold, to the reader and the listeners.
                 synchronized (collector) {
                     collector.wait(1);
                 }

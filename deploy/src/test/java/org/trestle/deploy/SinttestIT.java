@@ -30,21 +30,25 @@ import org.junit.jupiter.api.Timeout;
 import org.trestle.cluster.sim.ClassPath;
 
 /**
- * Smack's own integration tests, whose people are connected to three nodes in turn; with {@code -Dtrestle.sinttest.nodes=1} to one.
- * The classes in {@code sinttest-classes.txt} pass. A test that fails is tried again, in case it is another race in Smack:
- * a fault of the server fails each time. The list only grows. With {@code -Dtrestle.sinttest=all} every class is tried, and
- * those are printed that could be added; other values are the classes to try, with commas.
+ * Runs Smack's integration tests with connections spread over three nodes, or over one with
+ * {@code -Dtrestle.sinttest.nodes=1}. The classes in {@code sinttest-classes.txt} must pass, and that list only grows.
+ * A failed test is retried, because Smack has races whereas a server bug fails every time.
+ *
+ * <p>{@code -Dtrestle.sinttest=all} runs every class and prints those that could be added. Any other value is a
+ * comma-separated list of classes.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 final class SinttestIT {
-    /** Smack's tests know no other port than 5222: a network of its own for each process lets two builds run at once. */
+    /**
+     * Smack's tests support only port 5222, so each process uses its own loopback subnet to allow concurrent builds.
+     */
     private static final String NETWORK = "127."
             + (192 + ProcessHandle.current().pid() % 60)
             + "."
             + ProcessHandle.current().pid() / 60 % 250
             + ".";
 
-    /** On a machine that other tests keep busy, the same race can be lost twice. */
+    /** On a busy host, the same race can fail a test twice. */
     private static final int TRIES = 3;
 
     private static final String PASSWORD = "the administrator's";
@@ -104,7 +108,7 @@ final class SinttestIT {
         assertEquals(listed, passed, () -> last);
     }
 
-    /** Prints the results; the classes of which at least one test passed and none failed. */
+    /** Prints the results, and returns the classes with at least one passed test and no failure. */
     private static TreeSet<String> passed(List<String> results) {
         TreeSet<String> passed = new TreeSet<>();
         for (String line : results) {
@@ -119,7 +123,7 @@ final class SinttestIT {
         return passed;
     }
 
-    /** What has failed of these classes; of one that was not run at all, everything. */
+    /** Returns the failed tests of the given classes, or the whole class if it did not run. */
     private static TreeSet<String> tests(Set<String> classes, List<String> results) {
         TreeSet<String> tests = new TreeSet<>(classes);
         for (String line : results) {
@@ -191,7 +195,7 @@ final class SinttestIT {
         }
     }
 
-    /** Keeps the certificates that the nodes present where Java looks for those that it trusts. */
+    /** Writes the nodes' certificates to a Java trust store. */
     private static void trust(List<NodeProcess> nodes, Path file) throws Exception {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);

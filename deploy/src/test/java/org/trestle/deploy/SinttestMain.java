@@ -11,7 +11,10 @@ import org.igniterealtime.smack.inttest.XmppConnectionManager;
 import org.jivesoftware.smack.tcp.XMPPTCPConnection;
 import org.jivesoftware.smack.tcp.XMPPTCPConnectionConfiguration;
 
-/** Smack's integration tests; each connection that they make goes to the next one of the nodes that a property names. */
+/**
+ * Runs Smack's integration tests, and distributes their connections round-robin over the nodes listed in a system
+ * property.
+ */
 public final class SinttestMain {
     static final String NODES = "trestle.sinttest.addresses";
     static final String CONNECTION = "listeners-first";
@@ -25,7 +28,7 @@ public final class SinttestMain {
         }
         AtomicInteger made = new AtomicInteger();
         Supplier<InetAddress> next = () -> nodes.get(made.getAndIncrement() % nodes.size());
-        offer("tcp", XMPPTCPConnection.class, next); // some tests ask for this very class
+        offer("tcp", XMPPTCPConnection.class, next); // Some tests require exactly this class.
         offer(CONNECTION, SinttestConnection.class, next);
         SmackIntegrationTestFramework.main(arguments);
     }

@@ -13,7 +13,7 @@ import org.igniterealtime.smack.inttest.SmackIntegrationTestFramework;
 import org.igniterealtime.smack.inttest.TestNotPossible;
 import org.igniterealtime.smack.inttest.TestResult;
 
-/** Writes what became of each class of Smack's integration tests, and each failure, to the file that a property names. */
+/** Writes the result of each Smack integration test class, and each failure, to the file named by a system property. */
 public final class SinttestResults implements SmackIntegrationTestFramework.TestRunResultProcessor {
     static final String FILE = "trestle.sinttest.results";
 

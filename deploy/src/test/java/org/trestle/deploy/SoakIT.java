@@ -30,16 +30,16 @@ import org.trestle.deploy.bridge.Exchange;
 import org.trestle.deploy.bridge.Writes;
 
 /**
- * People, call bridges and an operator work while nodes are stopped, killed, frozen and cut off, with the timing that a node has
- * by default and a small heap. {@code deploy/soak} runs it for as long as one likes.
+ * Runs user, call bridge and operator traffic while nodes are stopped, killed, paused and partitioned. The nodes have
+ * the default timing and a small heap. {@code deploy/soak} runs this test for any duration.
  */
 final class SoakIT {
     private static final int PEOPLE = 6;
     private static final long EVERY_MILLIS = 200;
     private static final long WRITES_MILLIS = 500;
-    /** The longest time in which nothing happens. */
+    /** The longest interval between faults. */
     private static final int CALM_MILLIS = 1000 * Integer.getInteger("trestle.calm", 2);
-    /** What {@link NodeProcess} makes more patient. */
+    /** Overrides the longer timeouts of {@link NodeProcess}. */
     private static final String DEFAULTS = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
     private final Closing closing = new Closing();
@@ -64,7 +64,7 @@ final class SoakIT {
         if (!Boolean.getBoolean("trestle.patient")) {
             cluster.nodes().forEach(node -> node.with(DEFAULTS));
         }
-        // They live for a minute or two: better code would cost them more than it saves.
+        // The nodes run for only a minute or two, so the optimizing compiler would cost more than it saves.
         cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1"));
         cluster.form();
         for (int i = 0; i < PEOPLE; i++) {
@@ -148,7 +148,7 @@ final class SoakIT {
         scene.pause(CALM_MILLIS);
     }
 
-    /** Waits until everybody is back and has what waited for him. */
+    /** Waits until all users have reconnected and received their pending messages. */
     private void settle() {
         Await.untilTrue(Await.SOON, () -> "all are back", () -> people.stream().allMatch(Correspondent::ready));
         long end = System.nanoTime() + Await.SOON.toNanos() / 2;

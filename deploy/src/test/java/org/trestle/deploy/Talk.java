@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 import org.trestle.deploy.bridge.BridgeTraffic;
 import org.trestle.deploy.bridge.Exchange;
 
-/** Three people and two call bridges that write to each other all the time, while each node in turn is emptied and starts again. */
+/**
+ * Three users and two call bridges that exchange messages continuously while each node in turn is drained and
+ * restarted.
+ */
 final class Talk implements AutoCloseable {
     private static final List<String> PEOPLE = List.of("alice", "bob", "carol");
     private static final long EVERY_MILLIS = 20;
@@ -27,7 +30,7 @@ final class Talk implements AutoCloseable {
     private final BridgeTraffic bridges;
     private int turn;
 
-    /** Begins, once all of them are there. */
+    /** Starts the traffic once all clients are connected. */
     Talk(TestCluster cluster) {
         this.cluster = cluster;
         for (String name : PEOPLE) {
@@ -56,7 +59,7 @@ final class Talk implements AutoCloseable {
         people.get(turn % PEOPLE.size()).write(PEOPLE.get(turn / PEOPLE.size() % PEOPLE.size()));
     }
 
-    /** Empties a node, stops it, and waits until it is back. */
+    /** Drains and restarts a node, and waits until the cluster has recovered. */
     void restart(NodeProcess node) throws Exception {
         drain(node);
         assertNotEquals("LEADER", node.state());
@@ -81,7 +84,7 @@ final class Talk implements AutoCloseable {
         });
     }
 
-    /** Ends, and waits until each message has arrived or its sender was told. */
+    /** Stops the traffic, and waits until each message has been delivered or returned. */
     void losesNothing(String what) throws InterruptedException {
         timer.shutdown();
         assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));

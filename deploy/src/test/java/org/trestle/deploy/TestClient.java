@@ -30,7 +30,7 @@ import org.jxmpp.jid.BareJid;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.stringprep.XmppStringprepException;
 
-/** A person's client: Smack, with STARTTLS required and any certificate taken. */
+/** A Smack client that requires STARTTLS and accepts any certificate. */
 final class TestClient implements AutoCloseable {
     private final XMPPTCPConnection connection;
     private final List<Stanza> received = new CopyOnWriteArrayList<>();
@@ -46,7 +46,7 @@ final class TestClient implements AutoCloseable {
         return login(node, user, password, resource, null);
     }
 
-    /** By TLS at once (XEP-0368), on the port that clients share with the relay. */
+    /** Logs in with direct TLS (XEP-0368) on the port that clients share with the relay. */
     static TestClient loginOnSharedPort(NodeProcess node, String user, String password, String resource)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(settings(node, user, password, resource)
@@ -56,7 +56,7 @@ final class TestClient implements AutoCloseable {
                 .build());
     }
 
-    /** {@code mechanism}: the only SASL mechanism to use, or null for Smack's choice. */
+    /** @param mechanism the only SASL mechanism to use, or null to let Smack choose */
     static TestClient login(NodeProcess node, String user, String password, String resource, @Nullable String mechanism)
             throws IOException, SmackException, XMPPException, InterruptedException {
         XMPPTCPConnectionConfiguration.Builder settings = settings(node, user, password, resource);
@@ -66,7 +66,7 @@ final class TestClient implements AutoCloseable {
         return login(settings.build());
     }
 
-    /** With stream management (XEP-0198), so that {@link #acknowledged} tells what the server has taken. */
+    /** Logs in with stream management (XEP-0198), which {@link #acknowledged} requires. */
     static TestClient loginManaged(NodeProcess node, String user, String password, String resource)
             throws IOException, SmackException, XMPPException, InterruptedException {
         return login(settings(node, user, password, resource).build(), true);
@@ -99,7 +99,7 @@ final class TestClient implements AutoCloseable {
         connection.setUseStreamManagementResumption(false);
         Roster.getInstanceFor(connection).setRosterLoadedAtLogin(false);
         TestClient client = new TestClient(connection);
-        // In the order of the stream; the asynchronous kind would hand stanzas to several threads at once.
+        // A synchronous listener preserves the stream order. An asynchronous one would run on several threads.
         connection.addSyncStanzaListener(client.received::add, stanza -> true);
         connection.addConnectionListener(client.new EndListener());
         if (managed) {
@@ -130,7 +130,7 @@ final class TestClient implements AutoCloseable {
         return connection.getUser().asBareJid();
     }
 
-    /** The account's roster, asked for at the first call; requests for a subscription are granted from then on. */
+    /** Returns the roster, which the first call loads. From then on, subscription requests are approved. */
     Roster roster() throws SmackException, InterruptedException {
         Roster roster = Roster.getInstanceFor(connection);
         roster.setSubscriptionMode(Roster.SubscriptionMode.accept_all);
@@ -167,7 +167,7 @@ final class TestClient implements AutoCloseable {
                 .build());
     }
 
-    /** A chat message by whose id it can be found again, also in the error that answers it. */
+    /** Sends a chat message with an ID that identifies it, also in an error response. */
     void messageWithId(String to, String id) throws Exception {
         connection.sendStanza(StanzaBuilder.buildMessage(id)
                 .to(JidCreate.from(to))
@@ -176,7 +176,7 @@ final class TestClient implements AutoCloseable {
                 .build());
     }
 
-    /** The ids of the messages that came, errors among them, as often as they came. */
+    /** Returns the IDs of the received messages, including errors and duplicates. */
     List<String> ids() {
         return received.stream()
                 .filter(stanza -> stanza instanceof Message message && message.getStanzaId() != null)
@@ -184,7 +184,7 @@ final class TestClient implements AutoCloseable {
                 .toList();
     }
 
-    /** The ids of the messages that the server says to have taken. */
+    /** Returns the IDs of the messages that the server has acknowledged. */
     Set<String> acknowledged() {
         return Set.copyOf(acknowledged);
     }
@@ -218,7 +218,7 @@ final class TestClient implements AutoCloseable {
                 .count();
     }
 
-    /** Why the connection ended, in Smack's words, which carry the stream error. */
+    /** Waits until the connection ends, and returns Smack's message, which includes the stream error. */
     String awaitEnd(Duration limit) throws Exception {
         return ended.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -227,7 +227,7 @@ final class TestClient implements AutoCloseable {
         return connection.isConnected();
     }
 
-    /** Cuts the connection without a word. */
+    /** Drops the connection without closing the stream. */
     void cut() {
         connection.instantShutdown();
     }
@@ -257,7 +257,7 @@ final class TestClient implements AutoCloseable {
         }
     }
 
-    /** The nodes' certificates are self-signed; what is tested is that there is TLS at all. */
+    /** Accepts the nodes' self-signed certificates. The tests check only that TLS is used. */
     static final class AnyCertificate implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}

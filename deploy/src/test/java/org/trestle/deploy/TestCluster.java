@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes, formed into a cluster with the operator's commands. */
+/** Three nodes that form a cluster through the console commands. */
 final class TestCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
 
@@ -31,15 +31,16 @@ final class TestCluster implements AutoCloseable {
         this.nodes = List.copyOf(nodes);
     }
 
-    /** Nodes on 127.0.0.1 to 127.0.0.3, with ports that are free. */
+    /** Creates nodes on 127.0.0.1 to 127.0.0.3, with free ports. */
     static TestCluster onLoopback() throws IOException {
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1", "127.0.0.2", "127.0.0.3"));
         return of(base, i -> "127.0.0." + i, i -> List.of());
     }
 
-    /** Nodes 1 to 3; {@code wrapper} is put before the command of a node's process. */
+    /** Creates nodes 1 to 3. {@code wrapper} supplies the command prefix for each node's process. */
     static TestCluster of(int base, IntFunction<String> address, IntFunction<List<String>> wrapper) throws IOException {
-        Path directory = Files.createTempDirectory("trestle-it-"); // short: a socket's name has 107 characters
+        Path directory = Files.createTempDirectory(
+                "trestle-it-"); // The path must be short, because a socket path is limited to 107 characters.
         List<NodeProcess> nodes = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             nodes.add(
@@ -56,7 +57,7 @@ final class TestCluster implements AutoCloseable {
         return nodes;
     }
 
-    /** Starts the nodes and makes them one cluster that serves the domain. */
+    /** Starts the nodes and forms a cluster for the test domain. */
     void form() throws IOException {
         for (NodeProcess node : nodes) {
             node.start();
@@ -80,7 +81,7 @@ final class TestCluster implements AutoCloseable {
         newcomer.type(words.toArray(String[]::new));
     }
 
-    /** Waits until every node serves and sees three of three up, three peers, and one leader. */
+    /** Waits until every node is ready and reports three of three nodes up, three peers and a leader. */
     void awaitWhole() {
         for (NodeProcess node : nodes) {
             Await.untilTrue(LIMIT, () -> node + " sees three: " + status(node) + node.tail(), () -> {
@@ -93,7 +94,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** The peers' lines of {@code xmpp cluster status}. */
+    /** Returns the peer lines of {@code xmpp cluster status}. */
     static List<String> peers(String status) {
         return PEER.matcher(status).results().map(line -> line.group()).toList();
     }
@@ -103,7 +104,10 @@ final class TestCluster implements AutoCloseable {
         return answer == null ? "no answer" : answer.text();
     }
 
-    /** Waits until {@code xmpp cluster journal} tells on each node what became of one: with the term that it led, or by itself. */
+    /**
+     * Waits until {@code xmpp cluster journal} on every node reports how {@code node} ended, in the line of its term or
+     * in a separate line.
+     */
     void awaitTold(NodeProcess node, String end) {
         Pattern told = Pattern.compile("(?m)^(term \\d+  " + node + " led from .*; it|  \\S+  " + node + ") " + end);
         for (NodeProcess each : nodes) {
@@ -118,7 +122,7 @@ final class TestCluster implements AutoCloseable {
         return Await.until(LIMIT, () -> "a leader", this::leaderNow);
     }
 
-    /** Some node that does not lead. */
+    /** Returns any follower. */
     NodeProcess follower() {
         NodeProcess leader = leader();
         return nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
@@ -132,7 +136,7 @@ final class TestCluster implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** A leader among the others, without asking {@code except}, which may be frozen. */
+    /** Waits for another leader without querying {@code except}, which may be paused. */
     NodeProcess leaderExcept(NodeProcess except, Duration limit) {
         return Await.until(
                 limit,
@@ -148,7 +152,7 @@ final class TestCluster implements AutoCloseable {
         node(2).typeWith(password + "\n", "xmpp", "user", "add", name + "@" + DOMAIN, "--password-file", "-");
     }
 
-    /** Adds a call bridge on a node; returns its secret. */
+    /** Adds a call bridge and returns its secret. */
     String addBridge(String name) {
         Matcher secret = SECRET.matcher(node(3).type("xmpp", "callbridge", "add", name));
         if (!secret.find()) {

@@ -20,10 +20,10 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
-/** A call bridge's side of XEP-0114 on a plain socket. */
+/** An XEP-0114 component on a plain socket, which acts as a call bridge. */
 final class TestComponent implements AutoCloseable {
 
-    /** One stanza: its name, the usual attributes, and all text inside it. */
+    /** A received stanza, with its name, its standard attributes and all its text content. */
     record Received(
             String name,
             @Nullable String type,
@@ -33,7 +33,7 @@ final class TestComponent implements AutoCloseable {
             String firstChild,
             String text) {
 
-        /** A query of service discovery (XEP-0030), or one like it. */
+        /** Returns whether this is a service discovery (XEP-0030) or similar query. */
         boolean asksWhatItIs() {
             return name.equals("iq") && "get".equals(type) && firstChild.equals("query");
         }
@@ -52,7 +52,7 @@ final class TestComponent implements AutoCloseable {
         this.domain = domain;
     }
 
-    /** Connects and shakes hands; the message of the exception names the stream error. */
+    /** Connects and performs the handshake. On failure, the exception's message names the stream error. */
     static TestComponent connect(InetSocketAddress node, String domain, String secret) throws IOException {
         Socket socket = new Socket();
         try {
@@ -111,7 +111,7 @@ final class TestComponent implements AutoCloseable {
         return await("\"" + text + "\"", stanza -> stanza.text().equals(text));
     }
 
-    /** Why the stream ended: the stream error with its text, or how the connection was closed. */
+    /** Waits until the stream ends, and returns the stream error with its text or a description of the close. */
     String awaitEnd(Duration limit) throws Exception {
         return ended.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -153,7 +153,7 @@ final class TestComponent implements AutoCloseable {
         }
     }
 
-    /** Clients ask every service of the domain at login, and would wait for one that says nothing. */
+    /** Clients query every service of the domain at login, and would wait for one that does not answer. */
     private void answer(Received question) {
         try {
             send("<iq type='error' id='" + question.id() + "' from='" + question.to() + "' to='" + question.from()
@@ -166,7 +166,7 @@ final class TestComponent implements AutoCloseable {
 
     private void next(XMLStreamReader in, String name) throws XMLStreamException, IOException {
         while (in.next() != XMLStreamConstants.START_ELEMENT) {
-            // the XML declaration and white space
+            // Skip the XML declaration and white space.
         }
         if (in.getLocalName().equals("error")) {
             Received error = stanza(in);

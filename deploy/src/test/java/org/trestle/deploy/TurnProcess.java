@@ -14,7 +14,10 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** {@code trestle turn} in a process of its own: user bench, password secret, one shared key; on loopback addresses only. */
+/**
+ * Runs {@code trestle turn} as a process on loopback addresses, with the user "bench", the password "secret" and one
+ * shared key.
+ */
 final class TurnProcess implements AutoCloseable {
     static final String USER = "bench";
     static final String PASSWORD = "secret";
@@ -39,7 +42,7 @@ final class TurnProcess implements AutoCloseable {
         return start(directory, "");
     }
 
-    /** With more of its configuration. */
+    /** Starts the relay with additional configuration. */
     static TurnProcess start(Path directory, String more) throws IOException {
         int port = Ports.free(2, List.of("127.0.0.1"));
         boolean ipv6 =
@@ -92,7 +95,7 @@ final class TurnProcess implements AutoCloseable {
         });
     }
 
-    /** SIGHUP: it may have a new certificate. */
+    /** Sends SIGHUP, which makes the relay reload its certificate. */
     void hangUp() throws IOException, InterruptedException {
         Shell.run("sh", "-c", "kill -HUP " + process.pid());
     }
@@ -109,7 +112,7 @@ final class TurnProcess implements AutoCloseable {
         return port + 1;
     }
 
-    /** Whether it has relayed addresses of IPv6, too. */
+    /** Returns whether the relay also has IPv6 relayed addresses. */
     boolean ipv6() {
         return ipv6;
     }

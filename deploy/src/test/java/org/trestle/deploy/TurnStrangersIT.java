@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the process of a relay, as its script starts it, does not do for those who have proved nothing. */
+/** Tests the limits that a relay, started by its launcher, applies to unauthenticated clients. */
 final class TurnStrangersIT {
     private static final int LIMIT_MILLIS = 120_000;
 
@@ -37,7 +37,7 @@ final class TurnStrangersIT {
         }
     }
 
-    /** A handshake costs the relay a hundred times what asking for it costs. */
+    /** A handshake costs the relay a hundred times more than it costs the client. */
     @Test
     void oneConnectionGetsOneHandshake() throws Exception {
         SSLContext context = SSLContext.getInstance("TLSv1.2");
@@ -53,7 +53,7 @@ final class TurnStrangersIT {
         }
     }
 
-    /** The type of the answer to a Binding request. */
+    /** Sends a Binding request and returns the message type of the response. */
     private static int binding(SSLSocket socket) throws IOException {
         ByteBuffer request = ByteBuffer.allocate(20).putInt(0x0001_0000).putInt(0x2112_a442);
         socket.getOutputStream().write(request.array());

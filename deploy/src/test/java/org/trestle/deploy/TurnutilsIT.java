@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Another project's clients against the relay. They send with Send indications ({@code -s}): the channel numbers that this
- * release of them chooses, up to 0x7FFF, are those of RFC 5766, and most of them RFC 8656 forbids.
+ * Runs coturn's clients against the relay. They use Send indications ({@code -s}), because this version picks channel
+ * numbers up to 0x7FFF as in RFC 5766, and RFC 8656 forbids most of those.
  */
 final class TurnutilsIT {
     private static final String CLIENT = "turnutils_uclient";
@@ -48,7 +48,7 @@ final class TurnutilsIT {
         }
     }
 
-    /** What the program says, until it ends or its time is up. */
+    /** Returns the program's output when it exits or times out. */
     private static String run(List<String> command) {
         List<String> bounded = new ArrayList<>(List.of("timeout", "-s", "KILL", Integer.toString(LIMIT_SECONDS)));
         bounded.addAll(command);
@@ -81,7 +81,7 @@ final class TurnutilsIT {
         return command;
     }
 
-    /** The modes run side by side: most of their time is the client's own waiting. */
+    /** The modes run concurrently, because the client spends most of its time waiting. */
     @Test
     void relaysBetweenTwoClientsInEachMode() throws Exception {
         List<String> modes = new ArrayList<>(List.of("", "-t", "-t -S", "-T", "-N", "-W " + TurnProcess.KEY));
@@ -108,7 +108,7 @@ final class TurnutilsIT {
         }
     }
 
-    /** This release of the client sends nothing over DTLS, so another program shows that the relay speaks it. */
+    /** This version of the client sends nothing over DTLS, so openssl tests the relay's DTLS support. */
     @Test
     void speaksDtls() throws Exception {
         Programs.need("openssl");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.jxmpp.jid.impl.JidCreate;
 import org.jxmpp.jid.parts.Resourcepart;
 
-/** Three nodes of the last release become nodes of this one, one after the other, while people and call bridges write to each other. */
+/** Upgrades three nodes from the last release, one at a time, while users and call bridges exchange messages. */
 @Timeout(600)
 final class UpgradeIT {
     private static final Pattern LOOKS =
@@ -77,7 +77,7 @@ final class UpgradeIT {
             Set<String> now = looks(node);
             assertTrue(now.containsAll(before), () -> "what the last release answered, this one does: " + before);
             now.removeAll(before);
-            now.removeIf(command -> command.endsWith(" follow")); // it never ends
+            now.removeIf(command -> command.endsWith(" follow")); // This command never exits.
             System.out.println(node + " answers what is new: " + now);
             now.forEach(command -> assertFalse(node.type(command.split(" ")).isEmpty(), command));
         }
@@ -88,7 +88,7 @@ final class UpgradeIT {
                 .getMultiUserChat(JidCreate.entityBareFrom("talk@conference." + TestCluster.DOMAIN));
     }
 
-    /** The commands that only look, and need no more words. */
+    /** Returns the read-only commands that need no arguments. */
     private static Set<String> looks(NodeProcess node) {
         Set<String> found = LOOKS.matcher(node.type("help", "--json"))
                 .results()

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Clients that run in browsers, over WebSocket and BOSH: what they do is in {@code src/test/javascript/clients.mjs}. Their pages are
- * of another origin than the node, as those of most people are.
+ * Tests browser clients over WebSocket and BOSH; the steps are in {@code src/test/javascript/clients.mjs}. As in most
+ * deployments, the pages have a different origin than the node.
  */
 @Timeout(300)
 final class WebClientsIT {
@@ -80,7 +80,10 @@ final class WebClientsIT {
         return all;
     }
 
-    /** Until the node knows that nobody waits there any more: only the request that asks for it has no answer then. */
+    /**
+     * Leaves the page and waits until the node has noticed, which is when the metrics request is its only pending
+     * request.
+     */
     private static void leaveThePage() throws IOException {
         browser.open("about:blank");
         URI metrics = URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics");
@@ -94,7 +97,7 @@ final class WebClientsIT {
                         .anyMatch("web_unanswered 1.0"::equals));
     }
 
-    /** The page is loaded again in the midst of it, and what is said meanwhile is not lost. */
+    /** The page is reloaded during the conversation, and messages sent meanwhile must not be lost. */
     @ParameterizedTest
     @CsvSource({
         "@xmpp/client, wss, xmpp-websocket",

@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Two peers of a browser that may only use relayed candidates send each other audio, video and data through the relay; the
- * page is {@code src/test/resources/webrtc.html}.
+ * Two browser peers, restricted to relay candidates, exchange audio, video and data through the relay. The page is
+ * {@code src/test/resources/webrtc.html}.
  */
 final class WebRtcIT {
     @TempDir

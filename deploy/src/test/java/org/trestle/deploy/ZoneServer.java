@@ -15,7 +15,7 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-/** A server of DNS that answers what the test says at the moment. */
+/** A DNS server whose records the test can change. */
 final class ZoneServer implements AutoCloseable {
     private final DatagramSocket socket;
     private volatile List<Record> records = List.of();
@@ -31,12 +31,12 @@ final class ZoneServer implements AutoCloseable {
         thread.start();
     }
 
-    /** As {@code dns add forwardzone} takes it. */
+    /** Returns the address in the format of {@code dns add forwardzone}. */
     String address() {
         return socket.getLocalAddress().getHostAddress() + ":" + socket.getLocalPort();
     }
 
-    /** Lines of {@code dns expected}: name, seconds, IN, type, data. */
+    /** Replaces the records. The lines have the format of {@code dns expected}: name, TTL, IN, type, data. */
     void publish(List<String> lines) throws IOException {
         List<Record> read = new ArrayList<>();
         for (String line : lines) {

@@ -1,6 +1,6 @@
 /**
- * Whole nodes as an operator runs them: processes of the distribution, people with another project's client, and call
- * bridges on plain sockets. Nothing here looks inside a node.
+ * Black-box tests of complete nodes. They run processes of the distribution, with third-party clients as users and
+ * plain sockets as call bridges.
  */
 @NullMarked
 package org.trestle.deploy;

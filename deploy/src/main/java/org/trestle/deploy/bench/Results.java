@@ -83,9 +83,9 @@ public final class Results {
     }
 
     /**
-     * How a figure comes of so many rounds, in words: "Median of 3 rounds".
+     * Describes how a result is derived from this number of rounds, such as "Median of 3 rounds".
      *
-     * @param range whether the lowest and the highest are written beside it
+     * @param range whether the minimum and maximum are shown too
      */
     public static String asWords(int rounds, boolean range) {
         String words = switch (rounds) {

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that guests join, as {@code docs/reference/call-bridges.md} has it: it tells each who is there, and hands on what they say to each
- * other. One thread.
+ * A call that guests join, as described in {@code docs/reference/call-bridges.md}. It sends each participant the
+ * presence of the others and forwards stanzas between them. Not thread-safe.
  */
 final class SampleCall {
     /** The maximum number of participants in a call. */

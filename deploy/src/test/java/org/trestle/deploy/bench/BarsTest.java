@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The layout of the picture, by the boxes of what is in it. */
+/** Checks the chart's layout by the bounding boxes of its shapes. */
 final class BarsTest {
     private static final String LONG = "longest pause for the collector at 50,000 packets/s, while clients come and go";
 

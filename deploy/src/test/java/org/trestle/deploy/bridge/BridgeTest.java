@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A sample bridge among others than its own kind; the node is a socket that says what the test wants. */
+/** Tests a sample bridge against input from other kinds of clients. The node is a socket scripted by the test. */
 @Timeout(60)
 final class BridgeTest {
     private static final String CB1 = "cb1.trestle.test";
@@ -75,7 +75,7 @@ final class BridgeTest {
         }
     }
 
-    /** Somebody else may be behind the other bridge's name, and say what he likes. */
+    /** Another program may use the other bridge's JID and send arbitrary content. */
     @Test
     void onlyNumberedStanzasCount() {
         Exchange exchange = new Exchange(CB2, CB1);
@@ -87,7 +87,7 @@ final class BridgeTest {
         assertEquals(1, exchange.deliveredCount());
     }
 
-    /** When a node is lost with its answers, a stanza may come back although it had arrived. */
+    /** If a node fails before acknowledging a stanza, the stanza may be returned although it was delivered. */
     @Test
     void whatArrivedAndCameBackIsNotLost() {
         Exchange exchange = new Exchange(CB2, CB1);

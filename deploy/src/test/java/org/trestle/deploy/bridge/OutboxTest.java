@@ -11,7 +11,7 @@ final class OutboxTest {
     private final AtomicReference<Outbox.Connection> present = new AtomicReference<>();
     private final Outbox outbox = new Outbox(present::get);
 
-    /** What is written to it; of a request its count. */
+    /** Opens a connection and returns the list of its writes. An acknowledgement request appears as its count. */
     private List<String> connect() {
         List<String> written = new ArrayList<>();
         present.set(text -> written.add(text.replaceAll("<iq .* count='([0-9]+)'.*", "$1")));

@@ -10,7 +10,7 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 import org.junit.jupiter.api.Test;
 
-/** What a sample bridge says to those who join its calls. */
+/** Tests the stanzas that a sample bridge sends to the participants of its calls. */
 final class SampleCallsTest {
     private static final String NICK = "<nick xmlns='http://jabber.org/protocol/nick'>A &amp; B &lt;b></nick>";
 

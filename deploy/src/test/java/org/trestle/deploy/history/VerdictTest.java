@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Small histories, each with one thing wrong or nothing: a rule that cannot be broken says nothing. */
+/** Checks small histories with one violation or none, to show that each rule can fail. */
 final class VerdictTest {
 
     private static Verdict on(String history) {
@@ -19,7 +19,7 @@ final class VerdictTest {
         assertTrue(verdict.holds(), () -> verdict.words(3));
     }
 
-    /** Only this rule is broken, and these lines show it. */
+    /** Asserts that only the given rule is violated, with the given lines as evidence. */
     private static void breaks(Class<? extends Rule> wanted, List<Long> lines, String history) {
         Verdict verdict = on(history);
         assertEquals(

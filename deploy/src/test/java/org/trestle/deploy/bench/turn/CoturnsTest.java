@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With programs that tell a release and their options, as coturn's do. */
+/** Uses stub programs that print a version and options as coturn does. */
 final class CoturnsTest {
     private static final String OLD_OPTIONS = " --no-dtls   Do not start DTLS.\n --no-cli   Turn OFF the CLI.";
     private static final String NEW_OPTIONS = " --no-tls   If --no-tls and --no-dtls are given, or --no-cli ...";
