@@ -1,38 +1,73 @@
 package org.trestle.xmpp.stream;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.ClientNegotiation.Phase;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
+import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * Parses and writes the stream management elements (XEP-0198) of one stream. {@link StreamManagement} keeps the
- * counters.
+ * Negotiates stream management and resumption (XEP-0198), and exchanges the acknowledgements. {@link StreamManagement}
+ * keeps the counters.
  */
-final class Acknowledgements {
+final class Acknowledgements implements StreamFeature {
     static final String REQUEST = "<r xmlns='" + Namespaces.STREAM_MANAGEMENT + "'/>";
 
     /** The maximum length of a resumption ID, in characters. */
     private static final int LONGEST_ID = 4_000;
 
     private final CarriedStream stream;
+    private final StreamHost host;
+    private final ClientNegotiation negotiation;
 
-    Acknowledgements(CarriedStream stream) {
+    Acknowledgements(CarriedStream stream, StreamHost host, ClientNegotiation negotiation) {
         this.stream = stream;
+        this.host = host;
+        this.negotiation = negotiation;
     }
 
-    /** The attributes of a {@code <resume/>} request. */
-    record Resume(String id, int handled) {}
+    @Override
+    public boolean isAvailable() {
+        return negotiation.account() != null;
+    }
 
-    static boolean isOne(StartTag tag) {
-        return tag.namespace().equals(Namespaces.STREAM_MANAGEMENT);
+    @Override
+    public List<Element> advertise() {
+        return List.of(Element.of("sm", Namespaces.STREAM_MANAGEMENT).build());
+    }
+
+    @Override
+    public boolean negotiate(Token.Child child) {
+        StartTag tag = child.tag();
+        if (!tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
+            return false;
+        }
+        BareJid account = negotiation.account();
+        if (negotiation.phase() == Phase.BOUND) {
+            StreamListener session = stream.listener();
+            bound(tag, session == null ? null : session.management());
+        } else if (account != null && tag.name().equals("resume")) {
+            resume(tag, account);
+        } else {
+            // Before binding, the only valid request is resumption by an authenticated client (XEP-0198 3 and 5).
+            failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+        }
+        return true;
+    }
+
+    @Override
+    public boolean restartsStream() {
+        return false;
     }
 
     /** Sends {@code <failed/>} for a request that cannot be granted (XEP-0198 3). */
-    void failed(StanzaError.Condition condition, @Nullable Integer handled) {
+    private void failed(StanzaError.Condition condition, @Nullable Integer handled) {
         say(Element.of("failed", Namespaces.STREAM_MANAGEMENT)
                 .attribute("h", handled == null ? null : Integer.toUnsignedString(handled))
                 .child(Element.of(condition.elementName(), Namespaces.STANZA_ERRORS)
@@ -40,7 +75,7 @@ final class Acknowledgements {
     }
 
     /** Handles a stream management element on a bound stream. */
-    void bound(StartTag tag, @Nullable StreamManagement management) {
+    private void bound(StartTag tag, @Nullable StreamManagement management) {
         if (management == null) {
             failed(StanzaError.Condition.FEATURE_NOT_IMPLEMENTED, null);
             return;
@@ -97,19 +132,34 @@ final class Acknowledgements {
         say(answer);
     }
 
-    /** Parses a resumption request. If it is malformed, sends {@code <failed/>} and returns null. */
-    @Nullable
-    Resume resume(StartTag tag) {
+    private void resume(StartTag tag, BareJid account) {
         String id = tag.attribute("previd");
         Integer handled = count(tag);
         if (id == null || id.length() > LONGEST_ID || handled == null) {
             failed(StanzaError.Condition.BAD_REQUEST, null);
-            return null;
+            return;
         }
-        return new Resume(id, handled);
+        stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(id, result));
     }
 
-    void resumed(String id, int handled) {
+    private void resumeDone(String previous, @Nullable ResumeResult result) {
+        if (result instanceof ResumeResult.Resumed resumed) {
+            negotiation.bound();
+            stream.open(resumed.listener(), () -> resumed(previous, resumed.handled()));
+            negotiation.completed(this);
+        } else if (result instanceof ResumeResult.Failed refusal) {
+            failed(refusal.condition(), refusal.handled());
+        } else if (result instanceof ResumeResult.NotNow) {
+            stream.later(stream::drop);
+        } else {
+            stream.close(
+                    result instanceof ResumeResult.Broken broken
+                            ? broken.error()
+                            : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
+        }
+    }
+
+    private void resumed(String id, int handled) {
         say(Element.of("resumed", Namespaces.STREAM_MANAGEMENT)
                 .attribute("previd", id)
                 .attribute("h", Integer.toUnsignedString(handled)));

@@ -1,18 +1,14 @@
 package org.trestle.xmpp.stream;
 
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.sasl.SaslOffer;
-import org.trestle.auth.sasl.SaslStep;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stanza.Reading;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stanza.StanzaReader;
+import org.trestle.xmpp.stream.ClientNegotiation.Phase;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -20,47 +16,33 @@ import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
 /**
- * Drives a client stream through the header, TLS, SASL and resource binding, and then handles its stanzas (RFC 6120 4
- * to 7).
+ * Validates the headers of a client stream, lets its {@link StreamFeature}s negotiate, and then passes its stanzas to
+ * the session (RFC 6120 4 to 7).
  */
 final class ClientProtocol implements Protocol {
-    private enum State {
-        /** The server waits for a stream header. */
-        HEADER,
-        /** The server waits for STARTTLS or SASL. */
-        UNAUTHENTICATED,
-        /** The server waits for resource binding or resumption. */
-        UNBOUND,
-        BOUND
-    }
-
     private final CarriedStream stream;
     private final StreamHost host;
-    private final ClientSettings settings;
     private final LoginAdmission admission;
-    private final Sasl sasl;
-    private final Acknowledgements acknowledgements;
+    private final ClientNegotiation negotiation;
     private final StrangerRequests strangers;
 
-    private State state = State.HEADER;
+    /** The features, in the order in which they are advertised and are offered each element. */
+    private final List<StreamFeature> features;
+
+    /** The domain in the latest stream header, even if that header was refused. */
     private @Nullable String domain;
-    private @Nullable BareJid account;
-    /** The number of account deletions at the start of the authentication. */
-    private long deletionsSeen;
-
-    /** The SASL mechanisms offered on this stream, or null if none were offered. */
-    private @Nullable SaslOffer offer;
-
-    private StanzaReader reader = StanzaReader.ofClient(null);
 
     ClientProtocol(CarriedStream stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
         this.admission = admission;
         this.stream = stream;
         this.host = host;
-        this.settings = settings;
-        this.acknowledgements = new Acknowledgements(stream);
+        this.negotiation = new ClientNegotiation(stream, host, settings, admission);
         this.strangers = new StrangerRequests(stream, host);
-        this.sasl = new Sasl(stream, settings.saslAttempts(), this::refused, this::authenticated);
+        this.features = List.of(
+                new StartTlsFeature(stream, negotiation),
+                new Sasl(stream, host, negotiation, settings.saslAttempts()),
+                new ResourceBinding(stream, host, negotiation),
+                new Acknowledgements(stream, host, negotiation));
     }
 
     @Override
@@ -89,11 +71,9 @@ final class ClientProtocol implements Protocol {
             stream.close(error);
             return;
         }
-        reader = StanzaReader.ofClient(header.lang());
-        state = account == null ? State.UNAUTHENTICATED : State.UNBOUND;
+        negotiation.opened(Objects.requireNonNull(domain), header.lang());
         String to = stream.secured() ? header.from() : null;
-        offer = offer(domain);
-        stream.begin(OwnHeader.toClient(stream.id(), domain, to), features());
+        stream.begin(OwnHeader.toClient(stream.id(), domain, to), advertisements());
     }
 
     private @Nullable StreamError objection(ClientHeader header) {
@@ -107,7 +87,7 @@ final class ClientProtocol implements Protocol {
                             "the client requested the domain \"" + asked + "\", which is not served here");
             return StreamError.of(Condition.HOST_UNKNOWN, "this server does not serve the domain in 'to'");
         }
-        if (!stream.secured() && tlsRequired() && !stream.security().canStartTls()) {
+        if (!stream.secured() && negotiation.tlsRequired() && !stream.security().canStartTls()) {
             host.logins()
                     .refused(
                             stream.peer(),
@@ -121,6 +101,7 @@ final class ClientProtocol implements Protocol {
             return StreamError.of(
                     Condition.HOST_UNKNOWN, "the domain in 'to' differs from the one for which TLS was negotiated");
         }
+        BareJid account = negotiation.account();
         if (account != null && !account.domain().equals(asked)) {
             return StreamError.of(Condition.HOST_UNKNOWN, "the authenticated account belongs to another domain");
         }
@@ -130,7 +111,7 @@ final class ClientProtocol implements Protocol {
 
     @Override
     public boolean mayResume() {
-        return state != State.BOUND;
+        return negotiation.phase() != Phase.BOUND;
     }
 
     @Override
@@ -138,37 +119,20 @@ final class ClientProtocol implements Protocol {
         return OwnHeader.toClient(stream.id(), domain, null);
     }
 
-    private List<Element> features() {
-        List<Element> features = new ArrayList<>(2);
-        if (account != null) {
-            features.add(Element.of("bind", Namespaces.BIND).build());
-            features.add(
-                    Element.of("session", Namespaces.SESSION).child("optional").build());
-            features.add(Element.of("sm", Namespaces.STREAM_MANAGEMENT).build());
-            features.addAll(host.features(true));
-            return features;
+    private List<Element> advertisements() {
+        List<Element> elements = new ArrayList<>();
+        for (StreamFeature feature : features) {
+            if (feature.isAvailable()) {
+                elements.addAll(feature.advertise());
+            }
         }
-        if (stream.security().canStartTls()) {
-            Element.Builder starttls = Element.of("starttls", Namespaces.TLS);
-            features.add(tlsRequired() ? starttls.child("required").build() : starttls.build());
-        }
-        if (offer != null) {
-            features.addAll(Sasl.features(offer));
-        }
-        features.addAll(host.features(false));
-        return features;
-    }
-
-    private @Nullable SaslOffer offer(@Nullable String domain) {
-        if (account != null || domain == null || (!stream.secured() && tlsRequired())) {
-            return null;
-        }
-        return host.mechanisms().offer(domain, stream.security().sasl(!tlsRequired()));
+        elements.addAll(host.features(negotiation.account() != null));
+        return elements;
     }
 
     @Override
     public void child(Token.Child child) {
-        switch (state) {
+        switch (negotiation.phase()) {
             case BOUND -> bound(child);
             case UNBOUND -> unbound(child);
             case UNAUTHENTICATED -> unauthenticated(child);
@@ -176,149 +140,30 @@ final class ClientProtocol implements Protocol {
         }
     }
 
-    private void unauthenticated(Token.Child child) {
-        StartTag tag = child.tag();
-        if (tag.is("starttls", Namespaces.TLS)) {
-            startTls(child);
-        } else if (Acknowledgements.isOne(tag)) {
-            acknowledgements.failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
-        } else if (tag.is("iq", Namespaces.CLIENT) && offer != null && domain != null) {
-            strangers.read(stream.read(reader, child), domain);
-        } else if (!tag.namespace().equals(Namespaces.SASL)) {
-            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
-        } else if (offer == null) {
-            sasl.refuseWithoutTls();
-        } else {
-            if (tag.name().equals("auth")) {
-                deletionsSeen = host.accountDeletions();
+    /** Returns whether a feature has handled the element. */
+    private boolean negotiate(Token.Child child) {
+        for (StreamFeature feature : features) {
+            if (feature.negotiate(child)) {
+                return true;
             }
-            sasl.child(child, host.mechanisms(), offer);
         }
+        return false;
     }
 
-    /** Negotiates STARTTLS (RFC 6120 5.4). */
-    private void startTls(Token.Child child) {
-        // A malformed request causes a TLS failure, not a stream error (5.4.2.2).
-        if (!stream.security().canStartTls() || child.content().length > 0) {
-            stream.say("<failure xmlns='" + Namespaces.TLS + "'/>");
-            stream.close(null);
-        } else if (stream.security().startTls(domain)) {
-            state = State.HEADER;
-            stream.restart();
+    private void unauthenticated(Token.Child child) {
+        if (negotiate(child)) {
+            return;
+        }
+        if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
+            strangers.read(stream.read(negotiation.reader(), child), negotiation.domain());
         } else {
-            stream.close(StreamError.of(
-                    Condition.POLICY_VIOLATION, "nothing may follow <starttls/> until the server has answered"));
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
         }
-    }
-
-    private void refused(SaslStep.Failure failure, String words) {
-        host.logins().refused(stream.peer(), failure.account(), failure.cause().word(), words);
-    }
-
-    private void authenticated(SaslStep.Success proven) {
-        if (domain == null) {
-            throw new IllegalStateException("authenticated before a header");
-        }
-        account = BareJid.of(proven.username(), domain);
-        offer = null;
-        stream.authenticated(proven.until(), proven.byToken());
-        stream.largestStanza(host.largestStanza(account));
-        state = State.HEADER;
-        stream.restart();
-    }
-
-    /** Closes the stream if its account was deleted before it had a session, which the deletion would have ended. */
-    private boolean closeIfDeleted() {
-        boolean deleted = account != null && host.isDeletedSince(account, deletionsSeen);
-        if (deleted) {
-            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "this account was removed"));
-        }
-        return deleted;
     }
 
     private void unbound(Token.Child child) {
-        if (closeIfDeleted()) {
-            return;
-        }
-        BareJid known = account;
-        if (known != null && Acknowledgements.isOne(child.tag())) {
-            managed(child.tag(), known);
-            return;
-        }
-        Reading reading = reader.read(child);
-        if (reading instanceof Reading.Refused refused && child.tag().name().equals("iq")) {
-            stream.answer(refused.reply());
-            return;
-        }
-        if (known == null
-                || !(reading instanceof Reading.Valid valid)
-                || !(valid.stanza() instanceof Iq iq)
-                || !ResourceBinding.isAboutBind(iq)) {
+        if (!negotiation.closeIfDeleted() && !negotiate(child)) {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "bind a resource first"));
-            return;
-        }
-        ResourceBinding.Request request = ResourceBinding.read(iq, known);
-        StanzaError error = request.error();
-        if (error != null) {
-            stream.answer(error.error(iq));
-            return;
-        }
-        stream.await(host.bind(stream, known, request.resource()), (result, failure) -> bindDone(iq, result));
-    }
-
-    private void bindDone(Iq iq, @Nullable BindResult result) {
-        if (result instanceof BindResult.Bound bound) {
-            state = State.BOUND;
-            admission.established();
-            host.logins().admitted(stream.peer(), bound.jid().toString(), stream.secured());
-            stream.open(bound.listener(), () -> {
-                host.welcome(bound.jid()).forEach(stream::answer);
-                stream.answer(ResourceBinding.result(iq, bound.jid()));
-            });
-            closeIfDeleted();
-        } else if (result instanceof BindResult.Refused refused) {
-            String text = refused.error().text();
-            host.logins()
-                    .refused(
-                            stream.peer(),
-                            account == null ? null : account.toString(),
-                            "no-session",
-                            text == null ? refused.error().condition().elementName() : text);
-            stream.answer(refused.error().error(iq));
-        } else {
-            stream.answer(
-                    StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR).error(iq));
-        }
-    }
-
-    /** Before binding, the only valid stream management request is resumption (XEP-0198 3 and 5). */
-    private void managed(StartTag tag, BareJid known) {
-        if (!tag.name().equals("resume")) {
-            acknowledgements.failed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
-            return;
-        }
-        Acknowledgements.Resume resume = acknowledgements.resume(tag);
-        if (resume != null) {
-            stream.await(
-                    host.resume(stream, known, resume.id(), resume.handled()),
-                    (result, failure) -> resumeDone(resume.id(), result));
-        }
-    }
-
-    private void resumeDone(String previous, @Nullable ResumeResult result) {
-        if (result instanceof ResumeResult.Resumed resumed) {
-            state = State.BOUND;
-            admission.established();
-            stream.open(resumed.listener(), () -> acknowledgements.resumed(previous, resumed.handled()));
-        } else if (result instanceof ResumeResult.Failed failed) {
-            acknowledgements.failed(failed.condition(), failed.handled());
-        } else if (result instanceof ResumeResult.NotNow) {
-            stream.later(stream::drop);
-        } else {
-            stream.close(
-                    result instanceof ResumeResult.Broken broken
-                            ? broken.error()
-                            : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
         }
     }
 
@@ -327,14 +172,12 @@ final class ClientProtocol implements Protocol {
         if (session == null) {
             throw new IllegalStateException("a bound stream has no session");
         }
-        if (Acknowledgements.isOne(child.tag())) {
-            acknowledgements.bound(child.tag(), session.management());
+        // Stanzas bypass the features, so that their cost does not depend on the number of features.
+        if (!child.tag().namespace().equals(Namespaces.CLIENT)
+                && (negotiate(child) || session.nonza(child.element()))) {
             return;
         }
-        if (!child.tag().namespace().equals(Namespaces.CLIENT) && session.nonza(child.element())) {
-            return;
-        }
-        Stanza stanza = stream.read(reader, child);
+        Stanza stanza = stream.read(negotiation.reader(), child);
         if (stanza == null) {
             return;
         }
@@ -348,18 +191,12 @@ final class ClientProtocol implements Protocol {
 
     @Override
     public void over() {
-        sasl.over();
+        features.forEach(StreamFeature::streamEnded);
         admission.finish();
         StreamListener session = stream.listener();
         StreamManagement management = session == null ? null : session.management();
         if (management != null && management.isEnabled() && !stream.endedByPeer()) {
             admission.expectResumption(stream);
         }
-    }
-
-    /** Only a client on this host may omit TLS. A load balancer on loopback can relay clients from anywhere. */
-    private boolean tlsRequired() {
-        InetAddress address = stream.peer().getAddress();
-        return settings.tlsRequired() || (address != null && !address.isLoopbackAddress());
     }
 }

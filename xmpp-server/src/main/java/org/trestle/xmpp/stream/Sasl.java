@@ -2,14 +2,12 @@ package org.trestle.xmpp.stream;
 
 import java.util.Base64;
 import java.util.List;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.sasl.SaslExchange;
-import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
+import org.trestle.xmpp.stream.ClientNegotiation.Phase;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.xml.Attribute;
@@ -18,16 +16,19 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.Token;
 
 /** Runs the SASL exchanges of one stream and limits the number of attempts (RFC 6120 6). */
-final class Sasl {
+final class Sasl implements StreamFeature {
     /** The limit on attempts that end before any credentials are checked. It exceeds the number of mechanisms. */
     static final int MOST_DECLINED = 10;
 
     private static final byte[] NONE = new byte[0];
 
     private final CarriedStream stream;
+    private final StreamHost host;
+    private final ClientNegotiation negotiation;
     private final int maxAttempts;
-    private final BiConsumer<SaslStep.Failure, String> refused;
-    private final Consumer<SaslStep.Success> done;
+
+    /** The mechanisms offered on this stream, or null if none are on offer. */
+    private @Nullable SaslOffer offer;
 
     private @Nullable SaslExchange exchange;
     private int failures;
@@ -36,26 +37,22 @@ final class Sasl {
     /** The latest declined attempt. It is not reported while the peer may still succeed with another mechanism. */
     private SaslStep.@Nullable Failure open;
 
-    /**
-     * @param refused receives each failed login, with a description for the operator
-     * @param done called when the peer has authenticated
-     */
-    Sasl(
-            CarriedStream stream,
-            int maxAttempts,
-            BiConsumer<SaslStep.Failure, String> refused,
-            Consumer<SaslStep.Success> done) {
+    Sasl(CarriedStream stream, StreamHost host, ClientNegotiation negotiation, int maxAttempts) {
         this.stream = stream;
+        this.host = host;
+        this.negotiation = negotiation;
         this.maxAttempts = maxAttempts;
-        this.refused = refused;
-        this.done = done;
     }
 
-    /**
-     * Returns the stream features for an offer: the mechanisms, and the channel binding types (XEP-0440) if there are
-     * any.
-     */
-    static List<Element> features(SaslOffer offer) {
+    @Override
+    public boolean isAvailable() {
+        return negotiation.mayAuthenticate();
+    }
+
+    /** Advertises the mechanisms, and the channel binding types (XEP-0440) if there are any. */
+    @Override
+    public List<Element> advertise() {
+        offer = host.mechanisms().offer(negotiation.domain(), stream.security().sasl(!negotiation.tlsRequired()));
         Element.Builder mechanisms = Element.of("mechanisms", Namespaces.SASL);
         offer.mechanisms().forEach(name -> mechanisms.child("mechanism", name));
         if (offer.bindingTypes().isEmpty()) {
@@ -70,17 +67,36 @@ final class Sasl {
         return List.of(mechanisms.build(), bindings.build());
     }
 
-    void child(Token.Child child, SaslMechanisms mechanisms, SaslOffer offer) {
-        Element element = child.element();
+    @Override
+    public boolean negotiate(Token.Child child) {
+        if (negotiation.phase() != Phase.UNAUTHENTICATED
+                || !child.tag().namespace().equals(Namespaces.SASL)) {
+            return false;
+        }
+        if (offer == null) {
+            refuseWithoutTls();
+        } else {
+            handle(child.element(), offer);
+        }
+        return true;
+    }
+
+    @Override
+    public boolean restartsStream() {
+        return true;
+    }
+
+    private void handle(Element element, SaslOffer offer) {
         switch (element.name()) {
-            case "auth" -> auth(element, mechanisms, offer);
+            case "auth" -> auth(element, offer);
             case "response" -> respond(element, exchange);
             case "abort" -> refuse(LoginRefusal.ABORTED, "the client aborted the authentication");
             default -> refuse(LoginRefusal.MALFORMED, "expected auth, response or abort");
         }
     }
 
-    private void auth(Element element, SaslMechanisms mechanisms, SaslOffer offer) {
+    private void auth(Element element, SaslOffer offer) {
+        negotiation.authenticationStarted();
         String mechanism = element.attribute("mechanism");
         this.mechanism = mechanism == null ? "" : mechanism;
         if (exchange != null) {
@@ -88,7 +104,7 @@ final class Sasl {
         } else if (mechanism == null) {
             refuse(LoginRefusal.MECHANISM, "the attribute 'mechanism' is missing");
         } else {
-            SaslExchange started = mechanisms.start(mechanism, offer);
+            SaslExchange started = host.mechanisms().start(mechanism, offer);
             if (started == null) {
                 refuse(LoginRefusal.MECHANISM, "this mechanism is not offered here");
             } else {
@@ -148,7 +164,9 @@ final class Sasl {
             String data = Base64.getEncoder().encodeToString(success.data());
             String start = "<success xmlns='" + Namespaces.SASL + "'";
             stream.say(data.isEmpty() ? start + "/>" : start + ">" + data + "</success>");
-            done.accept(success);
+            offer = null;
+            negotiation.authenticated(success);
+            negotiation.completed(this);
         } else if (step instanceof SaslStep.Failure failure) {
             refuse(failure, null);
             if (failure.last()) {
@@ -163,7 +181,7 @@ final class Sasl {
      * Refuses SASL when only STARTTLS was offered (RFC 6120 6.5.4). A client that keeps trying does not support TLS, so
      * its stream is eventually closed with {@code unsupported-feature} (4.9.3.23).
      */
-    void refuseWithoutTls() {
+    private void refuseWithoutTls() {
         refuse(
                 SaslStep.Failure.of(LoginRefusal.TLS_REQUIRED, null),
                 StreamError.of(Condition.UNSUPPORTED_FEATURE, "this stream requires STARTTLS"));
@@ -177,7 +195,7 @@ final class Sasl {
     private void tell(SaslStep.Failure failed) {
         if (failed.cause().isFailedLogin()) {
             open = null;
-            refused.accept(
+            logRefusal(
                     failed,
                     failed.cause() == LoginRefusal.TOKEN
                             ? failed.text()
@@ -187,12 +205,17 @@ final class Sasl {
         }
     }
 
+    private void logRefusal(SaslStep.Failure failure, String description) {
+        host.logins().refused(stream.peer(), failure.account(), failure.cause().word(), description);
+    }
+
     /** Reports the latest declined attempt, if any, when the stream ends. */
-    void over() {
+    @Override
+    public void streamEnded() {
         SaslStep.Failure last = open;
         open = null;
         if (last != null) {
-            refused.accept(last, last.text() + (mechanism.isEmpty() ? "" : " (mechanism " + mechanism + ")"));
+            logRefusal(last, last.text() + (mechanism.isEmpty() ? "" : " (mechanism " + mechanism + ")"));
         }
     }
 
