@@ -137,6 +137,15 @@
                   </mapper>
                 </data>
                 <data>
+                  <src>${project.basedir}/../docs</src>
+                  <type>directory</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/doc/trestle</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.basedir}/src/package/systemd</src>
                   <type>directory</type>
                   <mapper>

@@ -95,8 +95,11 @@ final class PackageIT {
             type("systemctl", "start", "trestle"); // the new unit stops the old node
         }
         type("dpkg", "--force-depends", "-i", "/trestle.deb");
-        for (String file :
-                List.of("man/man1/xmpp.1.gz", "man/man5/trestle.conf.5.gz", "bash-completion/completions/xmpp")) {
+        for (String file : List.of(
+                "man/man1/xmpp.1.gz",
+                "man/man5/trestle.conf.5.gz",
+                "bash-completion/completions/xmpp",
+                "doc/trestle/how-to/install.md")) {
             assertTrue(Files.exists(machine.resolve("usr/share").resolve(file)), file);
         }
         assertTrue(Files.exists(machine.resolve("usr/lib/trestle/conf/examples/nginx-jitsi.conf")));
