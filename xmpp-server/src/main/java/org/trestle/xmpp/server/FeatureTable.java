@@ -13,11 +13,11 @@ final class FeatureTable {
     /** Returns the table as Markdown, sorted by number and without duplicates. */
     static String of(List<FeatureInfo> features) {
         StringBuilder text = new StringBuilder("""
-                # What this server implements
+                # Supported RFCs and XEPs
 
-                Generated from `Features.all()`. The versions are those of the documents that the code was written to.
+                This page is generated from the code. Each version is that of the specification which the code implements.
 
-                | document | title | version | state | since |
+                | Specification | Title | Version | Support | Since |
                 |---|---|---|---|---|
                 """);
         features.stream()

@@ -14,7 +14,7 @@ import org.trestle.xmpp.feature.FeatureInfo;
 
 /** Checks that the manual's list of supported specifications matches the code. */
 final class FeaturesTest {
-    private static final Path DOCUMENT = Path.of("../docs/xeps.md");
+    private static final Path DOCUMENT = Path.of("../docs/reference/xeps.md");
 
     @Test
     void theDocumentIsUpToDate() throws IOException {
@@ -25,7 +25,7 @@ final class FeaturesTest {
         assertEquals(
                 table,
                 Files.exists(DOCUMENT) ? Files.readString(DOCUMENT) : "",
-                "docs/xeps.md is stale; write it anew with: "
+                "docs/reference/xeps.md is out of date; regenerate it with: "
                         + "mvn -pl xmpp-server -am test -Dtest=FeaturesTest -Dsurefire.failIfNoSpecifiedTests=false "
                         + "-Dtrestle.golden=write");
     }

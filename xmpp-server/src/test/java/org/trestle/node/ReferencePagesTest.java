@@ -1,0 +1,170 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.trestle.node.alarms.Alarm;
+import org.trestle.node.console.Usage;
+import org.trestle.node.console.Verb;
+import org.trestle.node.manual.OptionReference;
+import org.trestle.node.web.api.CommandRoute;
+import org.trestle.testing.GeneratedPage;
+import org.trestle.turn.relay.RelayCounters;
+
+/** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
+final class ReferencePagesTest {
+    private final List<Verb<?>> commands = Capabilities.described().verbs();
+
+    @Test
+    void commands() throws IOException {
+        GeneratedPage page = new GeneratedPage("commands.md", "Commands", """
+                A command is sent to the running node on the same host. The Debian package installs the programs `xmpp` and `trestle`;
+                type the other commands after `trestle`, as in `trestle turn status`. The same commands are available over SSH and through
+                the [HTTP API](http-api.md).
+
+                Every command accepts `--json` (print the result as one JSON object), `--node DIR` (select the node by its data directory)
+                and `--help`. The exit status is 0 on success and 1 on failure; with `--check`, 2 means that the node does not serve clients.
+                An operator account with the role `audit` may run only the read-only commands, and may not use `--show-secrets`.
+                """);
+        for (String program : commands.stream()
+                .map(command -> command.path().get(0))
+                .distinct()
+                .toList()) {
+            page.section(program).row("Command", "Description", "Read-only");
+            commands.stream()
+                    .filter(command -> command.path().get(0).equals(program))
+                    .forEach(command -> page.row(
+                            "`" + command.line() + "`",
+                            command.summary(),
+                            command.right() == Verb.Right.LOOK ? "yes" : ""));
+        }
+        page.verify();
+    }
+
+    @Test
+    void httpApi() throws IOException {
+        GeneratedPage page = new GeneratedPage("http-api.md", "HTTP API", """
+                Every [command](commands.md) has a route below `/api/v2` that returns the result of the command's `--json` option. A node serves
+                the complete schemas at `/api/openapi.json`. Optional fields are in square brackets.
+                """);
+        page.row("Method", "Path", "Fields", "Description");
+        for (Verb<?> command : commands) {
+            String fields = Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
+                    .map(ReferencePagesTest::field)
+                    .collect(Collectors.joining(", "));
+            page.row(
+                    !CommandRoute.isLook(command) ? "POST" : CommandRoute.takesBody(command) ? "GET, POST" : "GET",
+                    "`" + CommandRoute.path(command) + "`",
+                    fields,
+                    command.summary());
+        }
+        page.verify();
+    }
+
+    private static String field(Usage.Parameter parameter) {
+        String name = "`" + parameter.field() + "`";
+        return parameter.required() ? name : "[" + name + "]";
+    }
+
+    @Test
+    void options() throws IOException {
+        GeneratedPage page = new GeneratedPage("options.md", "Configuration options", """
+                A node reads its options from `/etc/trestle/trestle.conf`, or from the file given to `trestle run --config`. The syntax is HOCON:
+                `trestle.listen.client = 5222` and `trestle { listen { client = 5222 } }` are equivalent. Durations are written like `30 s` or
+                `5 min`, sizes like `256 KiB`, and lists like `["a", "b"]`; `null` means that the option is not set. Settings that the whole
+                cluster shares are changed with [commands](commands.md) instead.
+                """);
+        page.row("Option and default", "Description");
+        for (OptionReference.Item item : OptionReference.read()) {
+            if (item instanceof OptionReference.Group group) {
+                String options = group.options().stream()
+                        .map(option -> "`" + option.name() + " = " + option.defaultValue() + "`")
+                        .collect(Collectors.joining("<br>"));
+                page.row(options, group.description());
+            } else if (item instanceof OptionReference.Section section) {
+                page.row("**`" + section.name() + ".*`**", section.description());
+            }
+        }
+        page.verify();
+    }
+
+    /** The description of an alarm is the Javadoc of its constant, so a constant without Javadoc fails this test. */
+    @Test
+    void alarms() throws IOException {
+        GeneratedPage page = new GeneratedPage("alarms.md", "Alarms", """
+                `xmpp alarms` lists the active alarms of all nodes, each with its cause and a remedy. In JSON, `type` is one of the values below,
+                `about` identifies the affected node, call bridge or certificate, `words` is the description and `cure` is the remedy.
+                """);
+        page.row("Type", "Meaning");
+        Matcher constant = Pattern.compile(
+                        "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*public static final String \\w+ = \"(\\w+)\"")
+                .matcher(Files.readString(
+                        Path.of("src/main/java", Alarm.class.getName().replace('.', '/') + ".java")));
+        int described = 0;
+        for (; constant.find(); described++) {
+            String meaning =
+                    constant.group(1).replaceAll("\\s*\n\\s*\\*", "").replaceAll("\\{@\\w+ #?([^}]*)}", "`$1`");
+            page.row("`" + constant.group(2) + "`", meaning.strip());
+        }
+        assertEquals(Alarm.class.getFields().length, described, "every alarm type has Javadoc");
+        page.verify();
+    }
+
+    @Test
+    void metrics() throws IOException {
+        GeneratedPage page = new GeneratedPage("metrics.md", "Metrics", """
+                Each node serves its own metrics at `/metrics` on its HTTPS port, in the Prometheus text format. Counters have the suffix
+                `_total`, and `web_contents` has the suffix `_bytes`. A metric may be absent while its service is disabled, or until it is first incremented.
+                """);
+        page.row("Metric", "Meaning");
+        new MetricDescriptions()
+                .all()
+                .forEach((name, help) -> page.row("`" + name.replaceAll("[.-]", "_") + "`", help));
+        page.verify();
+    }
+
+    @Test
+    void theDescribedMetersAreThoseThatTheCodeRegisters() throws IOException {
+        Pattern registration = Pattern.compile(
+                "(?:\\b(?:counter|gauge|count)\\(|(?:Gauge|Counter)\\.builder\\(|_METER =)\\s*\"((?!trestle)[a-z]+\\.[a-z.-]+)\"");
+        Set<String> registered = new TreeSet<>();
+        for (String module : List.of("../cluster", ".")) {
+            try (Stream<Path> files = Files.walk(Path.of(module, "src/main/java"))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    registration
+                            .matcher(Files.readString(file))
+                            .results()
+                            .forEach(name -> registered.add(name.group(1)));
+                }
+            }
+        }
+        EnumSet.complementOf(EnumSet.of(RelayCounters.Count.ALLOCATIONS_NOW))
+                .forEach(count -> registered.add(
+                        "turn." + count.name().toLowerCase(Locale.ROOT).replace('_', '-')));
+        assertEquals(registered, new MetricDescriptions().all().keySet());
+    }
+
+    @Test
+    void prometheusShowsTheDescriptionAsHelp() throws IOException {
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        registry.config().meterFilter(new MetricDescriptions());
+        registry.counter("xmpp.roster.pushes");
+        assertEquals(
+                "# HELP xmpp_roster_pushes_total Roster pushes sent.",
+                registry.scrape().lines().findFirst().orElseThrow());
+    }
+}
