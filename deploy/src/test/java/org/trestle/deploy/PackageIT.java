@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The package for Debian, on a copy of this machine that exists as long as the test: all that is written there is in memory, and its
- * network is its own.
+ * Tests the Debian package on a temporary overlay of this host's file system. All writes stay in memory, and the
+ * overlay has its own network.
  */
 @Timeout(600)
 final class PackageIT {
@@ -48,7 +48,7 @@ final class PackageIT {
             mount(machine, "-t", "overlay", "overlay", "-o", layers);
             mount(machine.resolve("proc"), "-t", "proc", "proc");
             mount(machine.resolve("dev"), "--bind", "/dev");
-            mount(machine.resolve("run"), "-t", "tmpfs", "tmpfs"); // no systemd there
+            mount(machine.resolve("run"), "-t", "tmpfs", "tmpfs"); // The overlay has no running systemd.
         } catch (IOException notPermitted) {
             abort("SKIPPED: files cannot be laid over this machine's: " + notPermitted.getMessage());
             return;
@@ -79,7 +79,7 @@ final class PackageIT {
         Path present = LastRelease.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
         Files.copy(LastRelease.isHere() ? LastRelease.debian() : present, machine.resolve("released.deb"));
         Files.copy(present, machine.resolve("trestle.deb"));
-        // A Java that was not installed as a package is one, too.
+        // Java may have been installed without a package.
         String said = type("dpkg", "--force-depends", "-i", "/released.deb");
         assertTrue(said.contains("runuser -u trestle -- trestle run"), said);
 
@@ -92,7 +92,7 @@ final class PackageIT {
         List<String> withoutSystemd = inside;
         boolean booted = boot();
         if (booted) {
-            type("systemctl", "start", "trestle"); // the new unit stops the old node
+            type("systemctl", "start", "trestle"); // The new unit stops the old node.
         }
         type("dpkg", "--force-depends", "-i", "/trestle.deb");
         for (String file : List.of(
@@ -129,7 +129,10 @@ final class PackageIT {
         theArchiveGoesOnWith("/srv/its data");
     }
 
-    /** In a path with a space, as a user who cannot write there, without a home and a locale. */
+    /**
+     * Runs the tarball from a path with a space, as a user who has no write access to it, no home directory and no
+     * locale.
+     */
     private void theArchiveGoesOnWith(String data) throws IOException, InterruptedException {
         unpack(Files.createDirectories(machine.resolve("opt/an archive")));
         type("chmod", "-R", "a=rX", "/opt/an archive");
@@ -140,7 +143,10 @@ final class PackageIT {
         stop(node);
     }
 
-    /** Only {@code -Prelease} makes the archive with its own Java; else it is the same folder without one. */
+    /**
+     * Only {@code -Prelease} builds the archive with a bundled Java runtime. Otherwise the distribution without one is
+     * used.
+     */
     private static void unpack(Path folder) throws IOException, InterruptedException {
         String ending = "-linux-" + System.getProperty("os.arch") + ".tar.gz";
         try (Stream<Path> made = Files.list(NodeProcess.DISTRIBUTION.resolveSibling("."))) {
@@ -155,7 +161,7 @@ final class PackageIT {
         }
     }
 
-    /** From the machine itself: nothing else reaches one that is booted. */
+    /** Logs in from inside, because a booted container is not reachable from outside. */
     private void aliceLogsIn() throws IOException {
         String proof = Base64.getEncoder().encodeToString("\0alice\0alice's".getBytes(StandardCharsets.UTF_8));
         Path sent = Files.writeString(
@@ -183,7 +189,8 @@ final class PackageIT {
         String upgrade = type("journalctl", "--unit", "trestle");
         assertTrue(upgrade.contains(" stopped\n") && !upgrade.contains(refusal), upgrade);
 
-        // The unit is told of three voters; the node knows better, and its refusal shows that it was asked.
+        // The stub reports three voters to the unit. The node is really alone, so its refusal shows that a drain was
+        // requested.
         String status = type("xmpp", "cluster", "status", "--json");
         Files.writeString(
                 machine.resolve("usr/lib/trestle/bin/xmpp"),
@@ -201,12 +208,13 @@ final class PackageIT {
         Files.delete(configuration);
     }
 
-    /** Switches the copy on, as a machine whose disk was filled before; false where that is not possible. */
+    /** Boots the overlay with systemd, like a prebuilt machine image. Returns false if that is not possible. */
     private boolean boot() throws IOException, InterruptedException {
-        // With it, no package starts a service: containers have it, and so does a machine while its tests are prepared.
+        // This file prevents packages from starting services. Containers have it, and so does a host while CI installs
+        // packages.
         Files.deleteIfExists(machine.resolve("usr/sbin/policy-rc.d"));
         Path disk = Files.createDirectory(machine.resolveSibling("disk"));
-        mount(disk, "--bind", machine.toString()); // without what is mounted in it
+        mount(disk, "--bind", machine.toString()); // A plain bind mount omits the nested mounts.
         BootedMachine booted = BootedMachine.boot(disk, machine.resolveSibling("boot"));
         if (booted == null) {
             return false;
@@ -217,7 +225,7 @@ final class PackageIT {
         return true;
     }
 
-    /** Types what the package said, and waits until the node serves. */
+    /** Runs the command that the package printed, and waits until the node is ready. */
     private Process start() throws IOException {
         return start("trestle", "trestle", "run", "--config", "/etc/trestle/trestle.conf");
     }
